@@ -156,10 +156,6 @@ test('growth is that of the node that grew the most in the second half, at each 
 });
 
 test('throughput is compared before the first fault and after the last', () => {
-  const load = (from: number, to: number, perSecond: number): Event[] =>
-    Array.from({ length: (to - from) * perSecond }, (_, i) => from + (i + 0.5) / perSecond).flatMap((time) =>
-      operation('n2', time - 0.001, time),
-    );
   const events = [...load(0, 10, 20), ...isolated, ...load(21, 30, 2)];
   expect(health(events).throughput).toEqual({ before: 20, after: 2 });
   expect(health(events, { seconds: 21.5 }).throughput).toBeUndefined();
@@ -177,4 +173,97 @@ test('throughput is compared before the first fault and after the last', () => {
     details: { since: 20e9, evidence: { outcome: 'skipped', reason }, finished: true },
   };
   expect(health([...events, givenUp]).throughput).toBeUndefined();
+});
+
+test.each([
+  [[1, 2], true, 1],
+  [[1, 2], false, 0],
+  [null, 7, 1],
+  [undefined, undefined, 0],
+  [[], null, 1],
+  [
+    [
+      ['r', 'x', null],
+      ['w', 'x', 1],
+    ],
+    null,
+    1,
+  ],
+])('an isolated node that answers the input %j with %j has made %i changes', (input, output, writes) => {
+  const common = { process: processes++, f: 'change' };
+  const events: Event[] = [
+    { ...common, time: 11e9, node: 'n1', type: 'invoke', value: input },
+    { ...common, time: 12e9, type: 'ok', value: output },
+  ];
+  expect(health([...isolated, ...events]).isolated?.writes).toBe(writes);
+});
+
+test('a node is isolated if it cannot receive, but not by a cut that no probe has confirmed', () => {
+  const writes = [...operation('n2', 1, 2), ...operation('n1', 11, 12)];
+  const isolatedBy = (details: object) =>
+    health([...fault('cut', ['n1'], 10, 20, details), ...writes]).isolated;
+  expect(isolatedBy({ cuts: ['n2 n1', 'n3 n1'] })).toEqual({ node: 'n1', writes: 1 });
+  expect(isolatedBy({ cuts: ['n1 n2', 'n3 n1'] })).toBeUndefined();
+  expect(isolatedBy({ cuts, evidence: { outcome: 'indeterminate', reason: 'not probed' } })).toBeUndefined();
+  expect(isolatedBy({})).toBeUndefined();
+});
+
+const crash = (node: string, time: number): Event => ({
+  type: 'mark',
+  name: 'crash',
+  what: '',
+  time: time * 1e9,
+  nodes: [node],
+});
+
+test.each<readonly [string, readonly Event[], readonly [from: number, to: number, healthy: number]]>([
+  ['a successful read does not end it', operation('n2', 10, 11, { f: 'read' }), [2, 20, 18]],
+  ['failed reads do not extend it', operation('n2', 21, 28, { f: 'read', type: 'fail' }), [2, 20, 18]],
+  ['the longer part counts if a write divides it early', operation('n2', 5.9, 6), [6, 20, 14]],
+  ['the longer part counts if a write divides it late', operation('n2', 14.9, 15), [2, 15, 13]],
+  ['it ends with the main phase', [phase('healing', 12), ...operation('n2', 14, 15)], [2, 12, 10]],
+  ['a crashed node stays down', [crash('n1', 1), crash('n2', 8)], [2, 20, 6]],
+  [
+    'only the overlap of two faults is excused',
+    [...fault('kill', ['n1'], 4, 10), ...fault('kill', ['n2'], 7, 25)],
+    [2, 20, 15],
+  ],
+  [
+    'faults before and after it excuse nothing',
+    [...fault('kill', ['n1', 'n2'], 0.5, 1), ...fault('kill', ['n1', 'n2'], 22, 25)],
+    [2, 20, 18],
+  ],
+])('writes are refused from 2 s to 20 s: %s', (_, more, [from, to, healthy]) => {
+  expect(health([...refusals(2, 20), ...more]).silence).toEqual({ from, to, healthy });
+});
+
+/** Successful operations at regular intervals. */
+const load = (from: number, to: number, perSecond: number): Event[] =>
+  Array.from({ length: (to - from) * perSecond }, (_, i) => from + (i + 0.5) / perSecond).flatMap((time) =>
+    operation('n2', time - 0.001, time),
+  );
+
+test('throughput leaves out the time between faults and the election after them, and needs twenty expected operations', () => {
+  const faults = [...fault('kill', ['n1'], 10, 12), ...fault('kill', ['n1'], 15, 19)];
+  const before = (perSecond: number) => [...load(0, 10, perSecond), ...faults, ...load(10, 20, 5)];
+  expect(health([...before(4), ...load(20, 30, 1), ...refusals(20, 29)]).throughput).toEqual({
+    before: 4,
+    after: 1,
+  });
+  expect(health(before(4), { seconds: 26 }).throughput).toBeDefined();
+  expect(health(before(4), { seconds: 24 }).throughput).toBeUndefined();
+  expect(health(before(1.5), { seconds: 90 }).throughput).toBeUndefined();
+  expect(health(load(0, 30, 4)).throughput).toBeUndefined();
+  expect(health([...load(0, 30, 4), crash('n1', 10)]).throughput).toBeUndefined();
+});
+
+test('growth needs four increasing measurements in the second half of the load, and 250 MB', () => {
+  const grown = (...memory: number[]) => health(sizes('n3', memory), { seconds: 15.9 }).growth?.bytes;
+  expect(grown(1, 1, 1, 100, 200, 300, 350)).toBe(250e6);
+  expect(grown(1, 1, 1, 100, 200, 300, 349)).toBeUndefined();
+  expect(grown(1, 1, 1, 100, 200, 200, 900)).toBeUndefined();
+  expect(grown(1, 1, 1, 100, 200, 900)).toBeUndefined();
+  expect(grown(1, 500, 1, 100, 200, 300, 900)).toBe(400e6);
+  const afterLoad = [...sizes('n3', [1, 1, 1, 100, 200, 300, 400, 1]), phase('healing', 15.9)];
+  expect(health(afterLoad).growth?.bytes).toBe(300e6);
 });

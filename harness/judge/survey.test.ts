@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import type { Workload } from '../workload.ts';
 import { survey } from './survey.ts';
 import { knownMark } from '../record/marks.ts';
+import { historyOfSmallRun, type SmallRun } from './testing/small-run.ts';
 
 const workload: Workload<Operations, object> = {
   name: 'reads',
@@ -118,5 +119,33 @@ test('an event that cannot be evaluated counts as missing, with the reason', () 
   expect(survey(history, marks.map(knownMark), workload, {}, size).sometimes).toEqual([
     { what: 'something happened', seen: true },
     { what: 'this could be evaluated', seen: false, reason: 'it could not' },
+  ]);
+});
+
+type Details = NonNullable<SmallRun['faults']>[number]['details'];
+const UNPROBED = { outcome: 'indeterminate', reason: 'not probed' } as const;
+/** A fault whose injection lasts from second 1 to second 2, and which is healed at second 5. */
+const hit = (details: Details) => ({ from: 2, to: 5, details: { since: 1e9, ...details } });
+
+test.each<readonly [string, NonNullable<SmallRun['faults']>[number], number | undefined]>([
+  ['leaves nodes dead', hit({ leaves: 'dead', needs: ['kill'] }), 2],
+  ['restarts them at some time before its heal', hit({ leaves: 'restarted' }), 5],
+  ['asks them to stop', hit({ leaves: 'dead', needs: ['stop', 'kill'] }), undefined],
+  ['pauses them', hit({ leaves: 'paused' }), undefined],
+  ['leaves them running', hit({}), undefined],
+  ['is not confirmed', { ...hit({ leaves: 'dead' }), evidence: UNPROBED }, undefined],
+  ['is never healed', { ...hit({ leaves: 'restarted' }), to: undefined }, undefined],
+])('a workload learns when nodes were certainly killed by a fault that %s', (_, fault, after) => {
+  const { history, marks } = historyOfSmallRun({ faults: [fault] });
+  const sizeWith = (mayForget?: true): unknown => {
+    let given: unknown;
+    const asking: typeof workload = { ...workload, sometimes: (__, run) => ((given = run), {}) };
+    survey(history, marks, asking, {}, { ...size, requires: { ...size.requires, mayForget } });
+    return given;
+  };
+  const kills = after === undefined ? [] : [[1e9, after * 1e9, ['n1']]];
+  expect([sizeWith(), sizeWith(true)]).toEqual([
+    { nodes: 3, clients: 5, kills },
+    { nodes: 3, clients: 5, kills: [] },
   ]);
 });

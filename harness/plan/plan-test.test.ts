@@ -1,6 +1,7 @@
 /** What a system, a workload and the options contribute to the fields of a plan on which the verdict depends. */
 import { expect, test } from 'vitest';
 import kill from '../../nemesis/kill.ts';
+import type { Fault } from '../fault.ts';
 import type { System } from '../system.ts';
 import { traitsOf } from '../traits.ts';
 import type { AnyWorkload } from '../workload.ts';
@@ -13,9 +14,13 @@ interface Given {
   readonly options?: TestOptions;
   readonly electsQuickly?: boolean;
   readonly hasFaults?: boolean;
+  readonly fault?: Fault;
+  readonly isCompose?: boolean;
+  readonly load?: Partial<Selection['load']>;
 }
 
-function planOf({ system, workload, options, electsQuickly = false, hasFaults = true }: Given = {}) {
+function planOf(given: Given = {}) {
+  const { system, workload, options, electsQuickly = false, hasFaults = true, fault = kill } = given;
   return planTest({
     specifier: 'store',
     system: { name: 'store', ...system },
@@ -24,14 +29,16 @@ function planOf({ system, workload, options, electsQuickly = false, hasFaults = 
     runtime: 'local',
     traits: { ...traitsOf('local', {}), electsQuickly },
     nodes: 3,
+    project: given.isCompose && {},
     load: {
       workload: { name: 'own', ...workload },
       requested: 'own',
       specifier: 'own',
       options: {},
       models: [],
+      ...given.load,
     },
-    faults: { chosen: hasFaults ? [{ fault: kill, specifier: 'kill' }] : [], oneByOne: false },
+    faults: { chosen: hasFaults ? [{ fault, specifier: 'kill' }] : [], oneByOne: false },
   } as unknown as Selection);
 }
 
@@ -79,3 +86,81 @@ test('outages need faults, stored data, and a system that tolerates kills', () =
   expect(hasOutages({ options, workload: { storesNothing: 'it only echoes' } })).toBe(false);
   expect(hasOutages({ options, system: { intolerantOf: ['kill'] } })).toBe(false);
 });
+
+test('properties replace the limits that suit a replicated store, unless the system sets its own', () => {
+  const given = {
+    workload: { hasProperties: true },
+    system: { limits: { silence: 9 } },
+    options: { outages: true },
+  } as const;
+  expect(planOf(given).requires).toEqual({
+    okOperations: 1,
+    faultsConfirmed: true,
+    hasProperties: true,
+    limits: { isolatedWrites: 'any', silence: 9, slowdown: 'any' },
+  });
+  expect(planOf(given).outages).toBe(false);
+});
+
+test.each<readonly [Given, string]>([
+  [{}, 'mix'],
+  [{ system: { size: 2 } }, 'mix'],
+  [{ options: { quorum: 'always' } }, 'always'],
+  [{ isCompose: true, system: { size: 3 } }, 'mix'],
+  [{ isCompose: true, system: { size: 2 } }, 'always'],
+  [{ isCompose: true, system: { size: 3 }, workload: { hasProperties: true } }, 'always'],
+  [{ isCompose: true, system: { size: 2 }, options: { quorum: 'never' } }, 'never'],
+])('whether faults may take down a majority of %j is %s', (given, quorum) => {
+  expect(planOf(given).quorum).toBe(quorum);
+});
+
+test('the options take precedence over the system, and that over the pace of the workload', () => {
+  const workload = { pace: () => ({ rate: 5, deadlineMs: 9000 }) };
+  const paceOf = (given: Given) => {
+    const { phases, deadlineMs } = planOf({ workload, ...given });
+    return [phases[0]?.perSecond, deadlineMs];
+  };
+  expect(paceOf({})).toEqual([5, 9000]);
+  expect(paceOf({ system: { rate: 7 } })).toEqual([7, 9000]);
+  expect(paceOf({ system: { rate: 7 }, options: { rate: 'max', deadline: 100 } })).toEqual([undefined, 100]);
+});
+
+test('the plan has the models, the seeded bug and the limits of the check', () => {
+  const options = { bug: 'stale', checkBudget: 5000, stopOnViolation: true };
+  expect(planOf({ options, load: { models: ['causal'], promisesLinearizability: true } })).toMatchObject({
+    models: ['causal'],
+    promisesLinearizability: true,
+    bug: 'stale',
+    check: { seconds: 5 },
+    stopOnViolation: true,
+  });
+  expect(planOf().models).toBeUndefined();
+});
+
+test('availability can be required only under faults that do nothing but cut links', () => {
+  const planUnder = (declared: Partial<Fault>) => () =>
+    planOf({ options: { availability: 1 }, fault: { ...kill, ...declared } });
+  expect(planUnder({ needs: ['cut'] })).not.toThrow();
+  for (const declared of [{}, { needs: ['cut', 'kill'] }, { needs: ['cut'], injectionMs: 1000 }] as const)
+    expect(planUnder(declared)).toThrow('--availability cannot be required');
+});
+
+test.each<readonly [Partial<Fault>, Given, boolean]>([
+  [{ needs: ['pause'] }, {}, true],
+  [{ needs: ['cut', 'shape'] }, {}, true],
+  [{ needs: ['pause'] }, { electsQuickly: true }, false],
+  [{ needs: ['kill'] }, {}, false],
+  [{ needs: ['clock'] }, {}, false],
+])(
+  'with a fault that declares %j and %j, every test has time for a failover: %s',
+  (declared, given, expected) => {
+    const hasLongFault = (seed: number): boolean =>
+      planOf({
+        ...given,
+        system: { electionSeconds: 5 },
+        options: { seed },
+        fault: { ...kill, ...declared },
+      }).faults.some(({ durationMs }) => durationMs >= 5000);
+    expect([1, 2, 3, 4, 5, 6].every(hasLongFault)).toBe(expected);
+  },
+);

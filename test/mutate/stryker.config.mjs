@@ -4,7 +4,7 @@ import { join } from 'node:path';
 
 export default {
   // Stryker cannot activate a mutant in another thread, so it could never kill one in `judge/worker.ts`.
-  mutate: ['harness/{drive,judge}/*.ts', '!**/*.test.ts', '!harness/judge/worker.ts'],
+  mutate: ['harness/{drive,judge,plan}/*.ts', '!**/*.test.ts', '!harness/judge/worker.ts'],
   // Most strings are the words of messages, on which no verdict depends.
   mutator: { excludedMutations: ['StringLiteral'] },
   // Each mutant of a module's constants would need a run of all tests.

@@ -70,12 +70,13 @@ type More = Partial<Omit<DriveRequest, 'plan' | 'recorder'>> & {
   recorder?: (recorder: Recorder) => Recorder;
   prepare?: (time: Time) => void;
   lost?: AbortSignal;
+  delays?: DriveRequest['cluster']['delays'];
 };
 
 /** Drives a plan against a {@link registerCluster} in virtual time. */
 export async function driven(
   plan: Partial<Plan> = {},
-  { misbehaviour, systemFrom, recorder: wrap, prepare, lost, ...more }: More = {},
+  { misbehaviour, systemFrom, recorder: wrap, prepare, lost, delays, ...more }: More = {},
 ): Promise<Driven> {
   const time = virtualTime();
   const whole = { ...basePlan, ...plan };
@@ -91,7 +92,7 @@ export async function driven(
       traits: traitsOf(whole.runtime, {}),
       workload: anyRegisters,
       faults: Object.values(faults),
-      cluster: { ...world.cluster, ...(lost && { lost }) },
+      cluster: { ...world.cluster, ...(lost && { lost }), ...(delays && { delays }) },
       time,
       recorder: wrap ? wrap(memory) : memory,
       log: (line) => void log.push(line),

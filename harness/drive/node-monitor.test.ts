@@ -1,0 +1,216 @@
+/** Which ends of nodes count as crashes, and what the monitor knows about leaders. Both decide whether a run can pass. */
+import { expect, test } from 'vitest';
+import { readHistory } from '../judge/read-history.ts';
+import { memoryRecorder } from '../record/recorder.ts';
+import type { Cluster, Node, NodeState } from '../runtime.ts';
+import type { System } from '../system.ts';
+import { traitsOf } from '../traits.ts';
+import { NodeMonitor, type NodeMonitorRequest } from './node-monitor.ts';
+import { virtualTime } from './testing/virtual-time.ts';
+
+interface Given extends Partial<Omit<NodeMonitorRequest, 'system' | 'cluster'>> {
+  readonly leaders?: System['leaders'];
+  readonly roles?: Pick<NonNullable<System['roles']>, 'of'>;
+  readonly watchRoles?: Cluster['watchRoles'];
+  /** Members of n1. */
+  readonly first?: Partial<Node>;
+}
+
+/** A monitor of n1 and n2, whose states a test can set. */
+function monitored({ leaders, roles, watchRoles, first, ...more }: Given = {}) {
+  const time = virtualTime();
+  const recorder = memoryRecorder(time);
+  const states: Record<string, NodeState> = { n1: 'running', n2: 'running' };
+  const nodes = Object.keys(states).map((name) => ({
+    name,
+    state: async () => states[name],
+    lastLines: () => [`${name} says goodbye`],
+    ...(name === 'n1' && first),
+  })) as unknown as readonly Node[];
+  const monitor = new NodeMonitor({
+    system: { leaders, roles } as System,
+    cluster: { nodes, watchRoles } as Cluster,
+    settings: { options: {}, bug: undefined, runtime: 'sim' },
+    traits: traitsOf('sim', {}),
+    time,
+    recorder,
+    log: () => {},
+    mayBeDownByFault: () => false,
+    ...more,
+  });
+  /** Lets the monitor observe the nodes while `act` runs. */
+  const during = (act: () => Promise<unknown>) =>
+    time.run(async () => {
+      const end = new AbortController();
+      await Promise.all([monitor.run(end.signal), act().finally(() => end.abort())]);
+    });
+  const marks = () => readHistory(recorder.bytes()).marks;
+  return { monitor, time, states, nodes, during, marks };
+}
+
+const { signal } = new AbortController();
+const never = (): Promise<never> => new Promise(() => {});
+
+test.each([
+  ['running paused', 0],
+  ['dead', 1],
+  ['dead dead', 1],
+  ['dead running dead', 2],
+  ['dead silent dead', 1],
+  ['silent', 0],
+  ['killed', 0],
+  ['dead killed dead', 2],
+])('a node that is %s at successive checks has crashed %i times', async (steps, crashes) => {
+  let step = '';
+  const { monitor, time } = monitored({
+    first: {
+      state: async () => (step === 'silent' ? never() : step === 'killed' ? 'dead' : (step as NodeState)),
+    },
+    mayBeDownByFault: () => step === 'killed',
+  });
+  for (step of steps.split(' ')) await time.run(() => monitor.detectCrashes());
+  expect(monitor.crashes).toHaveLength(crashes);
+});
+
+test('a node has not crashed if a fault was active before or after it was asked', async () => {
+  for (const isDownAtFirst of [true, false]) {
+    let isDown = isDownAtFirst;
+    const { monitor, time } = monitored({
+      first: { state: async () => ((isDown = !isDown), 'dead') },
+      mayBeDownByFault: () => isDown,
+    });
+    await time.run(() => monitor.detectCrashes());
+    expect(monitor.crashes).toEqual([]);
+  }
+});
+
+test('a crash is marked within about a second, with its exit status and output, even if the node runs again later', async () => {
+  const { time, states, during, marks } = monitored({
+    first: { exitStatus: async () => ({ code: 3, signal: undefined }) },
+  });
+  await during(async () => {
+    await time.sleep(2100);
+    states['n1'] = 'dead';
+    await time.sleep(1000);
+    states['n1'] = 'running';
+  });
+  expect(marks()).toMatchObject([
+    { name: 'crash', time: 3e9, nodes: ['n1'], details: { code: 3, lastLines: ['n1 says goodbye'] } },
+  ]);
+});
+
+test.each([
+  { answer: true, fault: 'none', crashes: 1, asked: 1 },
+  { answer: false, fault: 'none', crashes: 0, asked: 1 },
+  { answer: 'error', fault: 'none', crashes: 0, asked: 1 },
+  { answer: true, fault: 'on this node', crashes: 0, asked: 1 },
+  { answer: true, fault: 'with unknown targets', crashes: 0, asked: 0 },
+])(
+  'a restart by a supervisor is a crash unless a fault explains it: %j',
+  async ({ answer, fault, ...expected }) => {
+    let asked = 0;
+    const { monitor, time } = monitored({
+      first: {
+        hasRestarted: async () => (asked++, answer === 'error' ? expect.unreachable() : answer === true),
+      },
+      mayBeDownByFault: () => fault !== 'none',
+      isTargetOfFault: () => fault === 'on this node',
+    });
+    await time.run(() => monitor.detectCrashes());
+    expect({ crashes: monitor.crashes.length, asked }).toEqual(expected);
+  },
+);
+
+test.each([
+  { dead: ['n1', 'n2'], restartedBy: undefined, isOver: true },
+  { dead: ['n1'], restartedBy: undefined, isOver: false },
+  { dead: ['n1', 'n2'], restartedBy: 'a supervisor', isOver: false },
+])('a run learns when no node is left: %j', async ({ dead, restartedBy, isOver }) => {
+  let isTold = false;
+  const { monitor, time, states } = monitored({
+    first: { restartedBy },
+    onAllCrashed: () => (isTold = true),
+  });
+  for (const name of dead) states[name] = 'dead';
+  await time.run(() => monitor.detectCrashes());
+  expect(isTold).toBe(isOver);
+});
+
+/** What the monitor concludes after the given nodes have led, one second each. */
+async function afterLeaders(how: 'polled' | 'reported', periods: readonly (readonly string[])[]) {
+  let leading = periods[0] ?? [];
+  let report: Parameters<NonNullable<Cluster['watchRoles']>>[0] | undefined;
+  const { monitor, time, nodes, during, marks } = monitored({
+    leaders: async (asked) => asked.flatMap(({ name }) => (leading.includes(name) ? { node: name } : [])),
+    ...(how === 'reported' && { watchRoles: (onRole) => ((report = onRole), () => {}) }),
+  });
+  await during(async () => {
+    for (leading of periods) {
+      for (const { name } of nodes) report?.(name, leading.includes(name) ? 'leader' : 'follower', undefined);
+      await time.sleep(1000);
+    }
+  });
+  return {
+    beganWithSeveral: monitor.beganWithSeveralLeaders,
+    hasChanged: monitor.hasLeaderChanged,
+    first: nodes.filter(({ name }) => monitor.isFirstLeader(name)).map(({ name }) => name),
+    now: (await time.run(() => monitor.leaders(signal))).map(({ node }) => node),
+    elections: marks().filter((mark) => mark.name === 'role' && mark.details.role === 'leader').length,
+  };
+}
+
+test.each([
+  [[['n1']], { beganWithSeveral: false, hasChanged: false, first: ['n1'], now: ['n1'], elections: 1 }],
+  [[['n1'], []], { hasChanged: false, first: [], now: [] }],
+  [[['n1'], [], ['n1']], { hasChanged: false, first: ['n1'], elections: 2 }],
+  [[['n1'], ['n2']], { beganWithSeveral: false, hasChanged: true, first: [], now: ['n2'] }],
+  [[['n1'], ['n1', 'n2']], { beganWithSeveral: false, hasChanged: true, now: ['n1', 'n2'] }],
+  [[[], ['n1', 'n2']], { beganWithSeveral: false }],
+  [[['n1', 'n2'], ['n1']], { beganWithSeveral: true }],
+])('the leaders %j are followed, whether they are polled or reported', async (periods, expected) => {
+  expect(await afterLeaders('polled', periods)).toMatchObject(expected);
+  expect(await afterLeaders('reported', periods)).toMatchObject(expected);
+});
+
+test('a node that names another one as the leader has not begun as a leader itself', async () => {
+  const { monitor, time, during } = monitored({ leaders: async () => [{ node: 'n1' }] });
+  await during(() => time.sleep(500));
+  expect(monitor.beganWithSeveralLeaders).toBe(false);
+});
+
+test('a reported leader counts only while it runs', async () => {
+  const { monitor, time, states, during } = monitored({
+    leaders: never,
+    watchRoles: (onRole) => (onRole('n1', 'leader', 2), () => {}),
+  });
+  await during(() => time.sleep(1));
+  expect(await monitor.leaders(signal)).toEqual([{ node: 'n1', term: 2 }]);
+  states['n1'] = 'paused';
+  expect(await monitor.leaders(signal)).toEqual([]);
+});
+
+test('a silent node does not hide the leaders and roles of the others, and only silence of all is an error', async () => {
+  const { monitor, time, nodes } = monitored({
+    leaders: async ([node]) => (node?.name === 'n1' ? never() : [{ node: 'n2' }]),
+    roles: { of: async ({ name }) => (name === 'n1' ? never() : 'replica') },
+  });
+  expect(await time.run(() => monitor.leaders(signal))).toEqual([{ node: 'n2' }]);
+  await expect(time.run(() => monitor.leaders(signal, nodes.slice(0, 1)))).rejects.toThrow(/500 ms/);
+  expect(await time.run(() => monitor.inRole('replica', signal, nodes))).toEqual([nodes[1]]);
+  expect(await time.run(() => monitor.inRole('primary', signal, nodes))).toEqual([]);
+});
+
+test('a new term and the silence of the leader are marked', async () => {
+  let term = 1;
+  const { time, during, marks } = monitored({
+    leaders: async ([node]) => (node?.name === 'n2' ? [] : term > 2 ? never() : [{ node: 'n1', term }]),
+  });
+  await during(async () => {
+    for (; term <= 3; term++) await time.sleep(1000);
+  });
+  expect(marks().map(({ details }) => details)).toEqual([
+    { role: 'leader', term: 1 },
+    { role: 'leader', term: 2 },
+    { role: 'other' },
+  ]);
+});

@@ -1,0 +1,155 @@
+/** When a cluster that acknowledges no write is accused. `drive.test.ts` has whole runs with this check. */
+import { expect, test } from 'vitest';
+import type { Node } from '../runtime.ts';
+import { traitsOf } from '../traits.ts';
+import { RecoveryCheck, type RecoveryCheckRequest } from './recovery-check.ts';
+import { basePlan } from './testing/driven.ts';
+import { virtualTime } from './testing/virtual-time.ts';
+
+/** An acknowledged write of the main phase: when it was invoked, its name, and the node that had been down since second 1. */
+type Write = readonly [seconds: number, name?: string, without?: string];
+
+interface Given {
+  readonly writes?: readonly Write[];
+  readonly healedAt?: readonly number[];
+  /** Whether a write succeeds now, given the nodes that the check has killed so far and the one that is down. */
+  readonly serves?: (now: { seconds: number; killed: readonly string[]; down?: string }) => boolean;
+  readonly runtime?: 'sim' | 'local';
+  readonly outages?: boolean;
+  readonly nodes?: readonly string[];
+  readonly slowdown?: number;
+  /** The load ends by itself after this time. */
+  readonly loadSeconds?: number;
+  readonly request?: object;
+}
+
+/** By default, the check begins at second 10. Faults were healed at seconds 2 and 9, and a write succeeded between them. */
+async function checked(given: Given) {
+  const { writes = [[3]], healedAt = [2, 9], serves = () => false, runtime = 'local', outages } = given;
+  const { nodes = ['n1', 'n2', 'n3'], slowdown = 1, loadSeconds = Infinity } = given;
+  const time = Object.assign(virtualTime(), { slowdown: () => slowdown });
+  const [killed, found]: [string[], string[]] = [[], []];
+  const nemesis = {
+    healedAt: healedAt.map((seconds) => seconds * 1e9),
+    downNodes: [] as { node: string; since: number }[],
+    takeDown: async ({ name }: Node) => {
+      killed.push(name);
+      nemesis.downNodes = [{ node: name, since: time.now() }];
+      return async () => void (nemesis.downNodes = []);
+    },
+  };
+  const runLoad: RecoveryCheckRequest['runLoad'] = async (_, source) => {
+    while (source.next({} as never) !== 'done' && time.now() < (10 + loadSeconds) * 1e9) {
+      await time.sleep(490);
+      const now = { seconds: time.now() / 1e9 - 10, killed, down: nemesis.downNodes[0]?.node };
+      if (serves(now)) check.onWrite('write', time.now());
+    }
+  };
+  const check = new RecoveryCheck({
+    plan: { ...basePlan, outages },
+    system: {},
+    workload: {},
+    faults: [],
+    cluster: { nodes: nodes.map((name) => ({ name })) },
+    traits: traitsOf(runtime, {}),
+    // Polls are less frequent than in a run, which makes the tests quicker.
+    time: { ...time, sleep: (ms: number) => time.sleep(Math.max(ms, 500)) },
+    signal: new AbortController().signal,
+    log: () => {},
+    recorder: {
+      mark: (name: string, _: string, { details }: { details: { kind?: string } }) =>
+        found.push(details.kind ?? name),
+    },
+    nemesis,
+    runLoad,
+    ...given.request,
+  } as unknown as RecoveryCheckRequest);
+  for (const [seconds, name = 'write', node] of writes) {
+    nemesis.downNodes = node === undefined ? [] : [{ node, since: 1e9 }];
+    check.onWrite(name, seconds * 1e9);
+  }
+  nemesis.downNodes = [];
+  await time.run(async () => {
+    await time.sleep(10_000);
+    await check.run({ name: 'main', faultsAllowed: true }, { next: () => 'wait' });
+  });
+  return { found: found.join(), killed: killed.join(' ') };
+}
+
+const after =
+  (wait: number): Given['serves'] =>
+  ({ seconds }) =>
+    seconds > wait;
+
+test.each<readonly [string, Given, string]>([
+  ['it has recovered from an earlier fault', {}, 'no recovery'],
+  ['it recovers after 28 s', { serves: after(28) }, ''],
+  ['it recovers after 32 s', { serves: after(32) }, 'no recovery'],
+  ['it recovers after 32 s on a busy machine', { serves: after(32), slowdown: 2 }, ''],
+  [
+    'it recovers within two elections',
+    { serves: after(38), request: { system: { electionSeconds: 20 } } },
+    '',
+  ],
+  ['the machine is overloaded', { slowdown: 17 }, ''],
+  ['a write has succeeded since the last fault', { writes: [[9.5], [3]] }, ''],
+  ['it has never recovered before', { writes: [[1]] }, ''],
+  ['it has never recovered before, in the simulation', { writes: [[1]], runtime: 'sim' }, 'no recovery'],
+  ['no write has ever succeeded', { writes: [], runtime: 'sim' }, ''],
+  ['one fault has damaged files', { request: { faults: [{}, { outsideFaultModel: true }] } }, ''],
+  ['it is an application', { request: { workload: { hasProperties: true } } }, ''],
+  ['the workload has no more operations', { loadSeconds: 5 }, ''],
+  ['the run is interrupted', { request: { signal: AbortSignal.abort() } }, ''],
+  ['a client program has failed', { request: { programs: { hasFailedSince: () => true } } }, 'checked'],
+  ['the client programs work', { request: { programs: { hasFailedSince: () => false } } }, 'no recovery'],
+])('a cluster is silent after the faults, and %s', async (_, given, expected) => {
+  expect((await checked(given)).found).toBe(expected);
+});
+
+const WITHOUT_N2: readonly Write[] = [[3, 'write', 'n2']];
+const onKit = { traits: traitsOf('sim', { simulation: () => expect.unreachable() }) };
+const fixedLeader = (leaders: () => Promise<unknown>) => ({ system: { fixedLeader: true, leaders } });
+
+test.each<readonly [string, Given, string]>([
+  ['all nodes of a product, the dispensable ones first', { writes: WITHOUT_N2 }, 'n2 n1 n3'],
+  ['none without outages', { outages: false }, ''],
+  ['of two nodes, only a dispensable one', { writes: WITHOUT_N2, nodes: ['n1', 'n2'] }, 'n2'],
+  ['on the kit, only a dispensable one', { writes: WITHOUT_N2, request: onKit }, 'n2'],
+  ['not one that some kind of write may need', { writes: [...WITHOUT_N2, [4, 'lock']], request: onKit }, ''],
+  ['not one that was up when the write began', { writes: [[1, 'write', 'n2']], request: onKit }, ''],
+  ['not a fixed leader', { request: fixedLeader(async () => [{ node: 'n1' }, { node: 'n3' }]) }, 'n2'],
+  [
+    'only a dispensable one if the fixed leader is unknown',
+    { writes: WITHOUT_N2, request: fixedLeader(() => Promise.reject(new Error())) },
+    'n2',
+  ],
+])('outages kill %s', async (_, given, killed) => {
+  expect(await checked({ outages: true, serves: () => true, ...given })).toEqual({ found: '', killed });
+});
+
+/** The cluster needs n2 until the check has killed this many nodes. */
+const needsN2 =
+  (kills: number): Given['serves'] =>
+  ({ down, killed }) =>
+    down !== 'n2' || killed.length > kills;
+
+test.each<readonly [string, Given, string, string]>([
+  ['it has done without it before', { writes: WITHOUT_N2, serves: needsN2(9) }, 'lasting damage', 'n2 n2'],
+  ['a second attempt succeeds', { writes: WITHOUT_N2, serves: needsN2(1) }, '', 'n2 n2 n1 n3'],
+  [
+    'the simulation has no second attempt',
+    { writes: WITHOUT_N2, serves: needsN2(1), runtime: 'sim' },
+    'lasting damage',
+    'n2',
+  ],
+  ['a restart of all nodes helps', { serves: needsN2(6) }, 'lasting damage', 'n1 n2 n2 n1 n2 n3 n2'],
+  ['nothing helps', { serves: needsN2(9) }, '', 'n1 n2 n2 n1 n2 n3 n2'],
+  [
+    'it needs only 25 s',
+    { writes: WITHOUT_N2, runtime: 'sim', serves: ({ down, seconds }) => !down || seconds > 25 },
+    '',
+    'n2 n1 n3',
+  ],
+])('a cluster is silent without n2, and %s', async (_, given, found, killed) => {
+  expect(await checked({ outages: true, ...given })).toEqual({ found, killed });
+});

@@ -1,0 +1,107 @@
+/** What a run does about crashes, and which disturbances it permits itself. Either can get a correct system accused. */
+import { expect, test } from 'vitest';
+import type { Fault } from '../fault.ts';
+import type { Plan } from '../record/plan.ts';
+import type { Cluster } from '../runtime.ts';
+import type { System } from '../system.ts';
+import { traitsOf } from '../traits.ts';
+import { basePlan, driven, scheduled, violationsIn } from './testing/driven.ts';
+import { isolate, kill } from './testing/faults.ts';
+import { anyRegisters } from './testing/register-cluster.ts';
+
+const SHORT: Partial<Plan> = {
+  phases: [
+    { name: 'main', perSecond: 5, seconds: 4, faultsAllowed: true },
+    { name: 'final', seconds: 1, faultsAllowed: false },
+  ],
+};
+const ALLOWED = { requires: { ...basePlan.requires, allowCrashes: true } };
+const FORGETFUL = { intolerantOf: ['kill'] } as const;
+
+interface Crashing {
+  /** The number of nodes that end by themselves after one second. */
+  readonly crashes: number;
+  readonly plan?: Partial<Plan>;
+  readonly system?: Partial<System>;
+  readonly faults?: readonly Fault[];
+}
+
+test.each<readonly [string, Crashing, string]>([
+  ['a node crashes', { crashes: 1 }, 'main healing final end'],
+  ['no node of a system that forgets crashes', { crashes: 0, system: FORGETFUL }, 'main healing final end'],
+  ['one of them crashes', { crashes: 1, system: FORGETFUL }, 'main end'],
+  ['it may crash', { crashes: 1, system: FORGETFUL, plan: ALLOWED }, 'main healing final end'],
+  [
+    'the test kills nodes anyway',
+    { crashes: 1, system: FORGETFUL, faults: [isolate, kill] },
+    'main healing final end',
+  ],
+  ['all simulated nodes crash', { crashes: 3 }, 'main healing final end'],
+  ['all real nodes crash', { crashes: 3, plan: { runtime: 'local' } }, 'main end'],
+  ['they may crash', { crashes: 3, plan: { runtime: 'local', ...ALLOWED } }, 'main healing final end'],
+  [
+    'they crash after a fault',
+    { crashes: 3, plan: { runtime: 'local', faults: [scheduled(0, 'isolate', 100, 100)] } },
+    'main healing final end',
+  ],
+])('the phases of a run if %s', async (_, { crashes, plan, system, faults = [isolate] }, phases) => {
+  const setup: System['setup'] = async (nodes, { time }) => {
+    for (const node of nodes.slice(0, crashes)) time.after(1000, () => void node.kill());
+  };
+  const { marks, summary } = await driven(
+    { ...SHORT, ...plan },
+    { faults, systemFrom: (own) => ({ ...own, ...system, setup }) },
+  );
+  expect(marks.flatMap(({ name, what }) => (name === 'phase' ? what : [])).join(' ')).toBe(phases);
+  expect([summary.crashes.length, violationsIn(marks)]).toEqual([crashes, []]);
+});
+
+interface Tolerating {
+  readonly system?: Partial<System>;
+  readonly workload?: Partial<typeof anyRegisters>;
+  readonly traits?: ReturnType<typeof traitsOf>;
+}
+
+test.each<readonly [Tolerating, string, readonly string[]]>([
+  [{}, 'cut, shape, pause, clock, disk, wall clock', ['messages', 'syncs']],
+  [{ traits: traitsOf('local', {}) }, '', []],
+  [
+    { traits: { ...traitsOf('sim', {}), killLosesUnsyncedData: true } },
+    'cut, shape, pause, clock, wall clock',
+    ['messages', 'syncs'],
+  ],
+  [{ system: { intolerantOf: ['cut', 'clock'], monotonicLeases: true } }, 'shape, pause, disk', ['syncs']],
+  [{ workload: { intolerantOf: ['pause', 'clock'] } }, 'cut, shape, disk', ['messages']],
+  [
+    { workload: { intolerantOf: ['shape', 'clock'] }, system: { monotonicLeases: true } },
+    'cut, pause, disk, wall clock',
+    ['syncs'],
+  ],
+])(
+  'scenarios and delays add only what is tolerated, and only during the faults (%#)',
+  async (given, tolerated, delayed) => {
+    const delays = { allowed: { messages: false, syncs: false } } as NonNullable<Cluster['delays']>;
+    const allowed = () => Object.entries(delays.allowed).flatMap(([what, is]) => (is ? what : []));
+    const seen: unknown[] = [];
+    const observer: Fault = {
+      ...isolate,
+      async inject(context, variant) {
+        await context.time.sleep(100);
+        seen.push([...context.scenario.tolerated].join(', '), allowed());
+        context.time.after(1000, () => seen.push(allowed()));
+        return isolate.inject(context, variant);
+      },
+    };
+    await driven(
+      { ...SHORT, faults: [scheduled(0, 'isolate', 1000, 1000)] },
+      {
+        delays,
+        faults: [observer],
+        traits: given.traits ?? traitsOf('sim', {}),
+        workload: { ...anyRegisters, ...given.workload },
+        systemFrom: (own) => ({ ...own, ...given.system }),
+      },
+    );
+    expect(seen).toEqual([tolerated, delayed, []]);
+  },
+);
