@@ -1,5 +1,5 @@
 /** `knossos-js/authoring`: what the checkers of this package are built from, for writing others. */
-export { extent, extentsByKind } from './extent.ts';
+export { extent, extentsByKind, passive, type Effect } from './extent.ts';
 export { histogram, quantiles } from './histogram.ts';
 export { FAIL, INFO, OK } from './history/outcome-codes.ts';
 export { rowsByKey } from './history/table.ts';

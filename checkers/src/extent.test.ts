@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { describeExtent, extent } from './extent.ts';
+import { describeExtent, extent, passive } from './extent.ts';
 
 const lost = (affected: number, total: number): string | undefined =>
-  describeExtent({ affected, total, of: 'acknowledged writes', effect: 'were lost' });
+  describeExtent({ affected, total, of: 'acknowledged writes', ...passive('lost') });
 
 test('an extent begins with the share, and says how many there were', () => {
   expect(lost(1645, 8411)).toBe('20 % of acknowledged writes were lost (1,645 of 8,411)');

@@ -1,14 +1,24 @@
 import type { Anomaly, Extent } from './checker.ts';
 
+/** What happened to the affected things: a clause that suits any number of them, such as `returned outdated values`, or both forms. */
+export type Effect = string | Required<Pick<Extent, 'effect' | 'effectOnOne'>>;
+
+/** An effect in the passive voice: `passive('lost')` gives `were lost` and `was lost`. */
+export const passive = (words: string): Exclude<Effect, string> => ({
+  effect: `were ${words}`,
+  effectOnOne: `was ${words}`,
+});
+
 /** An extent as a list, empty if nothing was affected, so that a checker can list all that may apply. */
 export function extent(
   affected: number,
   total: number,
   of: string,
-  effect: string,
+  effect: Effect,
   ...kinds: readonly string[]
 ): readonly Extent[] {
-  return affected > 0 ? [{ affected, total, of, effect, ...(kinds.length > 0 && { kinds }) }] : [];
+  const words = typeof effect === 'string' ? { effect } : effect;
+  return affected > 0 ? [{ affected, total, of, ...words, ...(kinds.length > 0 && { kinds }) }] : [];
 }
 
 /** Marks extents as lower bounds: more may be affected than the checker counted. */
@@ -40,7 +50,7 @@ export function extentsByKind(
   anomalies: readonly Anomaly[],
   total: number,
   of: string,
-  effects: Readonly<Record<string, string>>,
+  effects: Readonly<Record<string, Effect>>,
 ): Extent[] {
   return Object.entries(effects).flatMap(([kind, effect]) =>
     extent(anomalies.filter((anomaly) => anomaly.kind === kind).length, total, of, effect, kind),
@@ -63,13 +73,20 @@ const FEWEST_FOR_PERCENT = 20;
  * were lost`, `all 12 acknowledged writes were lost`. `undefined` if only one thing could be affected. A lower bound has
  * no share, which would suggest that the others are unaffected.
  */
-export function describeExtent({ affected, total, of, effect, atLeast }: Extent): string | undefined {
+export function describeExtent({
+  affected,
+  total,
+  of,
+  effect,
+  effectOnOne = effect,
+  atLeast,
+}: Extent): string | undefined {
   if (affected < 1 || total < 2) return undefined;
   if (affected >= total) return `all ${withCommas(total)} ${of} ${effect}`;
   const numbers = `${withCommas(affected)} of ${withCommas(total)}`;
   if (total >= FEWEST_FOR_PERCENT && !atLeast)
     return `${percent(affected / total)} of ${of} ${effect} (${numbers})`;
-  return `${atLeast ? 'at least ' : ''}${numbers} ${of} ${affected === 1 ? effect.replace(/^were /, 'was ') : effect}`;
+  return `${atLeast ? 'at least ' : ''}${numbers} ${of} ${affected === 1 ? effectOnOne : effect}`;
 }
 
 /** `20 %`, `2.4 %`, `0.012 %`. A part is at most `99 %`. */

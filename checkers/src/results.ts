@@ -4,7 +4,7 @@
  */
 export { parseJson, parseJsonForPrinting, printJson } from './exact-json.ts';
 export { escapeControls } from './escape-controls.ts';
-export { describeExtent } from './extent.ts';
+export { describeExtent, passive } from './extent.ts';
 export { inferredMap } from './registers/map/inferred.ts';
 export { withDecisiveAppends } from './linearizable/decisive-appends.ts';
 export { mapMsAfter, processorTime } from './tools/budget.ts';

@@ -96,13 +96,20 @@ export class Agent {
     this.#pending.delete(Number(id));
     clearTimeout(request.timer);
     if (outcome === 'ok') request.resolve(values);
-    else request.reject(new AgentRefusal(values.join(' ')));
+    else request.reject(new AgentRefusal(values));
   }
 }
 
 /** The agent responded with an error. The message is the agent's: `bridge here …: File exists`. */
 export class AgentRefusal extends Error {
   override readonly name = 'AgentRefusal';
+  /** Whether the reply ends with the protocol's code `gone`, which means that the process has ended. */
+  readonly isProcessGone: boolean;
+
+  constructor(reply: readonly string[]) {
+    super(reply.join(' '));
+    this.isProcessGone = reply.at(-1) === 'gone';
+  }
 }
 
 /** A program that speaks the agent's protocol. It exits when disposed. */

@@ -860,8 +860,8 @@ test('each node of a product is killed although none was before, and a restart o
   expect(outagesIn(correct.marks)).toHaveLength(3);
   // The only client cannot see whether the others serve without its node.
   expect(outagesIn((await driven({ ...plan, clients: 1 })).marks).map(({ what }) => what)).toEqual([
-    'outage n2',
-    'outage n3',
+    'outage n2 (planned kill)',
+    'outage n3 (planned kill)',
   ]);
 });
 

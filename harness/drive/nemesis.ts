@@ -211,7 +211,7 @@ export class Nemesis {
       await node.kill();
       const evidence: Evidence = { outcome: 'confirmed', how: `${node.name} is ${await node.state()}` };
       const injection: Injection = {
-        what: node.name,
+        what: `${node.name} (planned kill)`,
         nodes: [node.name],
         evidence,
         heal: () => restart(node),

@@ -146,9 +146,9 @@ export async function untilReady(
         const refused = await whyRefused(system, node, error);
         const busy = busyLine(time) && `${busyLine(time)} Try again when it is less busy.`;
         const hint = [
-          refused,
+          refused?.advice,
           isStuck ? '' : busy,
-          remedyFor(system, wereReady || refused?.includes('--option clients')),
+          remedyFor(system, wereReady || refused?.namesSettings),
         ]
           .filter(Boolean)
           .join(' ');
@@ -197,9 +197,9 @@ export async function untilAllReady(
     const waitedMs = (time.now() - start) / 1e6;
     if (waitedMs >= askWhyAtMs) {
       askWhyAtMs = Infinity;
-      void whyRefused(system, node, error, Object.values(system.ports)).then((reason) => {
-        if (reason === undefined) askWhyAtMs = waitedMs + refusedMs;
-        else if (!waiting.signal.aborted) log?.({ progress: reason });
+      void whyRefused(system, node, error, Object.values(system.ports)).then((refused) => {
+        if (refused === undefined) askWhyAtMs = waitedMs + refusedMs;
+        else if (!waiting.signal.aborted) log?.({ progress: refused.advice });
       });
     }
     if (waitedMs < reportAtMs) return;

@@ -1,6 +1,13 @@
 import type { Node } from '../runtime.ts';
 import type { System } from '../system.ts';
 
+/** Why a node has refused a connection. */
+interface Refusal {
+  readonly advice: string;
+  /** Whether the advice says which settings to correct. */
+  readonly namesSettings: boolean;
+}
+
 /** The state LISTEN in /proc/net/tcp. */
 const LISTEN = '0A';
 
@@ -16,7 +23,7 @@ export async function whyRefused(
   node: Node,
   error: unknown,
   whileStarting?: readonly number[],
-): Promise<string | undefined> {
+): Promise<Refusal | undefined> {
   const {
     code,
     address,
@@ -39,7 +46,8 @@ export async function whyRefused(
   const refused = isRefused
     ? `Nothing listens at ${address}:${port}.`
     : `Clients cannot reach the port ${port}.`;
-  if (listens?.length === 0) return `${refused} ${node.name} listens at no other address either.`;
+  if (listens?.length === 0)
+    return { advice: `${refused} ${node.name} listens at no other address either.`, namesSettings: false };
   const others = listens
     ? `${node.name} listens at ${listens.join(', ')}.`
     : 'A server that listens on 127.0.0.1 only is not reachable there.';
@@ -49,7 +57,7 @@ export async function whyRefused(
   const setting = compose
     ? 'the client’s port, the address at which the service listens, or the choice of services: --option clients=a,b'
     : '`ports`, or the address that the recipe passes to it.';
-  return `${refused} ${others} ${correct} ${setting}`;
+  return { advice: `${refused} ${others} ${correct} ${setting}`, namesSettings: true };
 }
 
 /** The first of the ports, if none of them is open to other hosts. */

@@ -1,5 +1,5 @@
 import type { Anomaly, History, Verdict } from 'knossos-js';
-import { withDecisiveAppends } from 'knossos-js/results';
+import { passive, withDecisiveAppends } from 'knossos-js/results';
 import type { Counterexample } from '../record/result.ts';
 import { mostTelling, shownOf, withRejectedWrite } from './counterexample.ts';
 import { finalReadsDiffer, lostWrites } from './lost-writes.ts';
@@ -70,15 +70,17 @@ function withLostWrites(
   const { extents = [] } = verdict;
   const ofElements = extents.find(({ kinds, comparesNodes }) => kinds?.includes('lost') && !comparesNodes);
   if (ofElements && finalReadsDiffer(history, marks)) {
-    const effect = `${ofElements.effect} on some or all nodes`;
+    const { effect, effectOnOne = effect } = ofElements;
+    const where = 'on some or all nodes';
+    const partial = { ...ofElements, effect: `${effect} ${where}`, effectOnOne: `${effectOnOne} ${where}` };
     return [
-      { ...verdict, extents: extents.map((one) => (one === ofElements ? { ...one, effect } : one)) },
+      { ...verdict, extents: extents.map((one) => (one === ofElements ? partial : one)) },
       ofElements.example,
     ];
   }
   if (!extents.some(({ kinds }) => kinds?.includes('lost write'))) return [verdict, ofElements?.example];
   const { lost, acknowledged, example } = lostWrites(history, marks);
   if (example === undefined) return [verdict];
-  const loss = { affected: lost.length, total: acknowledged, of: 'acknowledged writes', effect: 'were lost' };
+  const loss = { affected: lost.length, total: acknowledged, of: 'acknowledged writes', ...passive('lost') };
   return [{ ...verdict, extents: [{ ...loss, atLeast: true, kinds: [example.kind] }, ...extents] }, example];
 }

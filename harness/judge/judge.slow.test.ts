@@ -152,7 +152,7 @@ test('a cluster that acknowledges no write is undecided, and a violation beyond 
     judged(events, { requires: { ...plan.requires, limits: { silence } } });
   expect(await withLimit(20)).toMatchObject({
     verdict: 'violation',
-    sentence: expect.stringMatching(/^No write was acknowledged/) as string,
+    sentence: expect.stringMatching(/^The system exceeded its limit: no write was acknowledged/) as string,
   });
   const late = { type: 'mark', name: 'client late', what: 'a client gave no answer', time: 30e9 } as const;
   const requires = { ...plan.requires, limits: { silence: 20 } };
@@ -511,7 +511,7 @@ test('a run that failed midway could not run, unless its history has a violation
   // Then the client has recorded what the system did not answer.
   const clientMark = { ...mark, details: { faultyClient: true } };
   const faulty = await judged([...load(true), { ...clientMark, what: 'the client is wrong' }]);
-  expect(faulty).toMatchObject({ verdict: 'could-not-run', sentence: 'The client is wrong.', checks: [] });
+  expect(faulty).toMatchObject({ verdict: 'could-not-run', sentence: 'the client is wrong.', checks: [] });
   expect(faulty).not.toHaveProperty('counterexample');
 });
 
@@ -670,6 +670,8 @@ test('operations that fail, have no answer or a late one count against the avail
   expect((await verdictOf(0.7, events)).verdict).toBe('pass');
   expect(await verdictOf(0.71, events)).toMatchObject({
     verdict: 'violation',
-    sentence: expect.stringMatching(/^The availability was 70 %, and 71 % is required: 3 of 10 /) as string,
+    sentence: expect.stringMatching(
+      /^Too few operations succeeded: the availability was 70 %, and 71 % is required: 3 of 10 /,
+    ) as string,
   });
 });

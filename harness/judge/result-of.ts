@@ -12,7 +12,7 @@ import { cutShortOf } from './cut-short.ts';
 import { findingsOf, requiredFindings, unseenLosses } from './evidence.ts';
 import type { Finding } from './finding.ts';
 import type { JudgedProperties } from './properties.ts';
-import { capitalised, summarize } from './sentence.ts';
+import { summarize } from './sentence.ts';
 import type { CutShort, Survey } from './survey.ts';
 import type { Checked } from './checked.ts';
 
@@ -112,7 +112,7 @@ const exceededLimits = (evidence: readonly Finding[]): Survey['violations'] =>
     .map(({ kind, what, shortfall }) => ({
       check: kind === 'availability' ? kind : 'limits of the system',
       kind: what,
-      explanation: capitalised(shortfall),
+      explanation: `${kind === 'availability' ? 'Too few operations succeeded' : 'The system exceeded its limit'}: ${shortfall}`,
     }));
 
 /** The checks that failed and are not about the order of operations. They have none to show. */

@@ -47,7 +47,7 @@ export function summarize(input: SummaryInput): Summary {
       return violationSummary(input);
     case 'could-not-run': {
       const reason = input.cutShort?.message ?? 'nothing was recorded';
-      return { ...stating(withFullStop(capitalised(reason))), reason, reasonKind: 'run failed' };
+      return { ...stating(withFullStop(reason)), reason, reasonKind: 'run failed' };
     }
     case 'undecided':
       return undecided(input);
@@ -186,7 +186,7 @@ const missingSentence = ({ missing }: SummaryInput): string =>
     : '';
 
 function crashSentences({ survey }: SummaryInput): string {
-  return survey.crashes.map(({ what }) => ` ${withFullStop(what)}`).join('');
+  return survey.crashes.map(({ what }) => ` ${what}.`).join('');
 }
 
 /**
@@ -225,7 +225,3 @@ function violationCount(checks: readonly Verdict[]): string {
 }
 
 const anomalies = (verdict: Verdict | undefined): number => verdict?.anomalies.length ?? 0;
-
-/** Names, as in `n2: the disk is full`, stay as they are. */
-export const capitalised = (text: string): string =>
-  text.replace(/^(a|an|each|it|no|the) /, (word) => `${word[0]?.toUpperCase()}${word.slice(1)}`);

@@ -85,6 +85,7 @@ export const Extent = recordOf<knossos.Extent>({
   total: number,
   of: string,
   effect: string,
+  effectOnOne: v.optional(string),
   atLeast: v.optional(flag),
   comparesNodes: v.optional(flag),
   kinds: v.optional(list(string)),

@@ -325,7 +325,7 @@ test('every fault between the operations is among the steps, and the verdict doe
   }));
   const counterexample = { ...(result.counterexample as Counterexample), faults: [], otherFaults };
   const text = textOf(reportPage({ plan, result: { ...result, counterexample }, marks: [] }));
-  expect(text).toContain('n1 answered. Earlier faults: 20 × kill n1 (planned outage).');
-  expect(text.match(/Fault: kill n1 \(planned outage\) , until/g)).toHaveLength(20);
+  expect(text).toContain('n1 answered. Earlier faults: 20 × outage n1.');
+  expect(text.match(/Fault: outage n1 , until/g)).toHaveLength(20);
   expect(text).toContain('14 more faults and events');
 });

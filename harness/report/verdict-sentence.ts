@@ -83,7 +83,7 @@ export function furtherFacts(result: Result, proof: Proof | undefined): string[]
 /** More are in the steps. */
 const MOST_FAULTS = 3;
 
-/** The latest faults: `4 × kill n1 (planned outage); partition n1 | n2 n3; and 7 more faults`. */
+/** The latest faults: `4 × kill n1; partition n1 | n2 n3; and 7 more faults`. */
 function faultSummary(faults: readonly FaultInterval[]): string {
   const alike = [
     ...Map.groupBy(
@@ -112,11 +112,7 @@ function otherExtents(verdict: Verdict, shown: string | undefined): string[] {
   return [of === 'keys' ? `${text} show an anomaly.` : `${text} in total.`];
 }
 
-/** `partition n1 | n2 n3`. Adds the fault's name unless its description begins with it. */
-export function formatFault(fault: { readonly name: string; readonly what: string }): string {
-  const kind = fault.name === 'fault' ? '' : formatName(fault.name);
-  const what = formatName(fault.what, 80);
-  if (what === '') return kind;
-  if (kind === 'outage') return `kill ${what} (planned outage)`;
-  return what.toLowerCase().startsWith(kind.toLowerCase()) ? what : `${kind} ${what}`;
+/** The name of a fault and its effect: `partition n1 | n2 n3`. */
+export function formatFault({ name, what }: Pick<FaultInterval, 'name' | 'what'>): string {
+  return what === '' ? formatName(name) : `${formatName(name)} ${formatName(what, 80)}`;
 }

@@ -118,7 +118,7 @@ test('with an engine that accepts connections but never answers, the test fails 
     const { stdout, code } = await start(argv, { DOCKER_HOST: `unix://${socket}` }).finished;
     const { verdict, sentence } = JSON.parse(stdout) as Result;
     expect([code, verdict]).toEqual([3, 'could-not-run']);
-    expect(sentence).toContain(`No docker engine answers (unix://${socket}: no answer in 5 s)`);
+    expect(sentence).toContain(`no docker engine answers (unix://${socket}: no answer in 5 s)`);
   } finally {
     for (const client of clients) client.destroy();
     engine.close();

@@ -22,6 +22,7 @@ import {
   phrase,
   asKey,
   explained,
+  passive,
 } from 'knossos-js/authoring';
 import { verdictOn } from './verdict-on.ts';
 
@@ -106,7 +107,7 @@ const decidedValue: Model<Operations, string | null> = {
 /** What each kind of anomaly means for a decision. */
 const EFFECTS = {
   disagreement: 'differed between clients or nodes',
-  'decided twice': 'were changed later',
+  'decided twice': passive('changed later'),
   'decision without a proposal': 'had never been proposed',
 };
 

@@ -9,6 +9,7 @@ import {
   verdictFrom,
   defineChecker,
   phrase,
+  passive,
 } from 'knossos-js/authoring';
 import type { Anomaly, Checker, Verdict, History, Key, Operation, Operations } from 'knossos-js';
 
@@ -153,7 +154,7 @@ function check(history: History, withinMs: number): Verdict {
         facts['renewals denied'],
         facts.leases,
         'leases',
-        'were reported as ended too early',
+        passive('reported as ended too early'),
         'renewal denied',
       ),
       ...extent(

@@ -11,6 +11,7 @@ import {
   defineChecker,
   examplesOf,
   verdictFrom,
+  passive,
 } from 'knossos-js/authoring';
 import { DEFAULT_WITHIN_MS, type SettlingOptions } from './settling.ts';
 
@@ -106,14 +107,14 @@ function check(history: History, withinMs: number): Verdict {
 
 /** What each kind of anomaly means for an order. */
 const EFFECTS = {
-  'charged twice': 'were paid or shipped more than once',
-  'refunded twice': 'were refunded more than once',
-  'reversed order': 'were finished, and later changed',
-  'lost order': 'were accepted, and then lost',
-  'effect of a failed order': 'were carried out although their request had failed',
-  'unfinished order': 'were still pending long after all faults had ended',
+  'charged twice': passive('paid or shipped more than once'),
+  'refunded twice': passive('refunded more than once'),
+  'reversed order': passive('finished, and later changed'),
+  'lost order': passive('accepted, and then lost'),
+  'effect of a failed order': passive('carried out although their request had failed'),
+  'unfinished order': passive('still pending long after all faults had ended'),
   'hold not released': 'still had money or items on hold long after all faults had ended',
-  'orders and payments disagree': 'were confirmed without payment, or paid although cancelled',
+  'orders and payments disagree': passive('confirmed without payment, or paid although cancelled'),
 };
 
 /** Payments and shipments are that of the whole order, once. */

@@ -1,6 +1,6 @@
 import type { Anomaly, CheckContext, Checker, Verdict } from '../checker.ts';
 import { counterBounds } from '../invariants/counter-bounds/counter-bounds.ts';
-import { extent, withExampleOfLoss } from '../extent.ts';
+import { extent, withExampleOfLoss, passive, type Effect } from '../extent.ts';
 import type { History, Operations } from '../history.ts';
 import { INFO } from '../history/outcome-codes.ts';
 import type { Model } from '../model.ts';
@@ -67,16 +67,16 @@ export function withExtents<Ops extends Operations>(
   };
 }
 
-const EFFECTS: Readonly<Record<string, string>> = {
-  'mutual exclusion': 'were held by two clients at once',
-  'released twice': 'were released twice',
+const EFFECTS: Readonly<Record<string, Effect>> = {
+  'mutual exclusion': passive('held by two clients at once'),
+  'released twice': passive('released twice'),
   'lost update': 'lost an update',
   'out of order': 'returned elements in the wrong order',
   'taken twice': 'returned an element twice',
 };
 
 /** What happened to the violated keys. General, unless all explained anomalies are of one kind. */
-function effectOnKeys(anomalies: readonly Anomaly[]): string {
+function effectOnKeys(anomalies: readonly Anomaly[]): Effect {
   const [kind, ...others] = new Set(anomalies.map((anomaly) => anomaly.kind));
   const effect = kind === undefined || others.length > 0 ? undefined : EFFECTS[kind];
   return effect ?? 'gave contradictory answers';

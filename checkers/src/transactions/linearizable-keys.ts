@@ -1,5 +1,5 @@
 import type { Anomaly, CheckContext, Checker, Verdict } from '../checker.ts';
-import { extent } from '../extent.ts';
+import { extent, passive } from '../extent.ts';
 import { defineChecker } from '../define-checker.ts';
 import { Budget, whyUnknown } from '../tools/budget.ts';
 import { examplesOf, verdictFrom } from '../verdict-from.ts';
@@ -66,7 +66,7 @@ function checkLinearizableKeys(
     anomalies: examplesOf(anomalies),
     reason,
     disproves: ['strict serializable', checker],
-    extents: extent(violated, txns.keys.length, 'keys', 'were not linearizable'),
+    extents: extent(violated, txns.keys.length, 'keys', passive('not linearizable')),
     facts: { ...whole.facts, keys: txns.keys.length },
   });
   // Strict serializability, which the map may prove, implies that the keys are linearizable.

@@ -38,7 +38,7 @@ export async function openMemory(agent: Agent, pid: number, survive = false): Pr
       return await agent.request(command, ...parameters);
     } catch (cause) {
       if (!(cause instanceof AgentRefusal)) throw cause;
-      throw cause.message.endsWith(': gone') ? new ProcessGone(pid) : new CannotSkew(cause.message);
+      throw cause.isProcessGone ? new ProcessGone(pid) : new CannotSkew(cause.message);
     }
   };
   const [handle = ''] = await request('open-memory', pid);

@@ -37,7 +37,7 @@ export function agentLimits(agent: Agent, list: () => Promise<readonly number[]>
           const [name, refused] = await agent.request('request', pid, what, amount);
           return { process: `${name} (${pid})`, ...(refused === undefined ? {} : { refused }) };
         } catch (cause) {
-          if (!(cause instanceof AgentRefusal) || cause.message.endsWith(': gone')) throw cause;
+          if (!(cause instanceof AgentRefusal) || cause.isProcessGone) throw cause;
           return { process: String(pid), notAttempted: cause.message.split(': ').at(-1) ?? '' };
         }
       }),
@@ -55,5 +55,5 @@ export function agentLimits(agent: Agent, list: () => Promise<readonly number[]>
 }
 
 function ignoreGone(cause: unknown): undefined {
-  if (!(cause instanceof AgentRefusal && cause.message.endsWith(': gone'))) throw cause;
+  if (!(cause instanceof AgentRefusal && cause.isProcessGone)) throw cause;
 }

@@ -1,4 +1,5 @@
 import type { Precedence } from 'knossos-js';
+import { reasonOf } from 'knossos-js/results';
 import type { ShownOperation, Result } from '../../record/result.ts';
 import { cycleFigure } from '../counterexample/figure/cycle.ts';
 import { figure } from '../counterexample/figure/figure.ts';
@@ -80,12 +81,12 @@ function cycleSection(proof: Proof, cycle: readonly Precedence[], { result, mark
       <div class="story">
         <ol>
           ${cycle.map(
-            ({ from, to, kind: edge, reason }) =>
+            (step) =>
               html`<li>
-                <time>T${from} → T${to}</time
+                <time>T${step.from} → T${step.to}</time
                 ><span
-                  >${capitalise(reason)}${delay(operations, from, to, edge)}.
-                  <span class="quiet">(${edge})</span></span
+                  >${reasonSentence(step)}${delay(operations, step)}.
+                  <span class="quiet">(${step.kind})</span></span
                 >
               </li>`,
           )}
@@ -118,8 +119,14 @@ function cycleSection(proof: Proof, cycle: readonly Precedence[], { result, mark
   </section>`;
 }
 
+/** The reason of a step as the beginning of a sentence. A key or a value in the first place keeps its spelling. */
+function reasonSentence(step: Precedence): string {
+  const { text, parts } = reasonOf(step);
+  return typeof parts[0] === 'string' ? capitalise(text) : text;
+}
+
 /** The time between two transactions, if real time orders them. */
-function delay(operations: readonly ShownOperation[], from: number, to: number, kind: string): string {
+function delay(operations: readonly ShownOperation[], { from, to, kind }: Precedence): string {
   const [first, second] = [from, to].map((id) => operations.find((operation) => operation.id === id));
   if (kind !== 'real time' || first?.return === undefined || second === undefined) return '';
   return `, ${formatDuration(second.call - first.return)} apart`;

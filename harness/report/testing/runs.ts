@@ -74,8 +74,8 @@ const faults: readonly PlannedFault[] = [
 ];
 
 const faultInterval = ({ name, what, nodes: on, from, to }: PlannedFault): FaultInterval => ({
-  name: 'fault',
-  what: `${name} ${what}`,
+  name,
+  what,
   needs: [name === 'partition' ? 'cut' : name],
   nodes: on,
   from,
@@ -369,7 +369,7 @@ export function lostElement(): SampleRun {
         checker: 'no lost elements',
         anomaly,
         operations,
-        faults: [{ name: 'fault', what: 'kill n2', nodes: ['n2'], from: 8.433, to: 11.02 }],
+        faults: [{ name: 'kill', what: 'n2', nodes: ['n2'], from: 8.433, to: 11.02 }],
       },
       checks: [
         {

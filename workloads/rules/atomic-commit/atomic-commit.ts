@@ -7,7 +7,7 @@ import {
   type Key,
   type Operations,
 } from 'knossos-js';
-import { extentsByKind, defineChecker, withPossibleStates } from 'knossos-js/authoring';
+import { extentsByKind, defineChecker, withPossibleStates, passive } from 'knossos-js/authoring';
 import { agreement, effects, stability, termination, validity } from './rules.ts';
 import { decisionFrom } from './decision.ts';
 import { inDoubtPeriods, type InDoubtPeriod } from './in-doubt.ts';
@@ -95,15 +95,15 @@ function check(history: History, withinMs: number): Verdict {
 
 /** What each kind of anomaly means for a transaction. */
 const EFFECTS = {
-  'split decision': 'were committed on one node and aborted on another',
-  'reversed decision': 'were decided, and later decided differently',
-  'lost effect': 'were committed, but lost their data',
-  'wrong effect': 'were committed with other data than requested',
-  'effect of an aborted transaction': 'were aborted, but changed data',
-  'commit against a no vote': 'were committed against a node’s vote',
-  'commit of a failed request': 'were committed after their request had failed',
+  'split decision': passive('committed on one node and aborted on another'),
+  'reversed decision': passive('decided, and later decided differently'),
+  'lost effect': passive('committed, but lost their data'),
+  'wrong effect': passive('committed with other data than requested'),
+  'effect of an aborted transaction': passive('aborted, but changed data'),
+  'commit against a no vote': passive('committed against a node’s vote'),
+  'commit of a failed request': passive('committed after their request had failed'),
   'decision without a request': 'had never been requested',
-  'in doubt after healing': 'were still undecided long after all faults had ended',
+  'in doubt after healing': passive('still undecided long after all faults had ended'),
 };
 
 /** AC4, if transactions were requested after all faults were healed. */

@@ -9,6 +9,7 @@ import {
   subject,
   defineChecker,
   phrase,
+  passive,
 } from 'knossos-js/authoring';
 import {
   combine,
@@ -98,19 +99,19 @@ function check(
                 exclusion.length,
                 facts['holds'] ?? 0,
                 'acquired locks',
-                'were held by two clients at once',
+                passive('held by two clients at once'),
               ),
             ),
           ]
         : []),
       verdictOn('fencing', fencing, [
         ...extentsByKind(fencing, facts['uses'] ?? 0, 'uses of a lock', {
-          'stale token accepted': 'were accepted with an outdated token',
-          'valid token rejected': 'were rejected although the client held the lock',
+          'stale token accepted': passive('accepted with an outdated token'),
+          'valid token rejected': passive('rejected although the client held the lock'),
         }),
         ...extentsByKind(fencing, facts['holds'] ?? 0, 'fencing tokens', {
           'duplicate token': 'had been given out before',
-          'token not increasing': 'were smaller than an earlier one',
+          'token not increasing': passive('smaller than an earlier one'),
         }),
       ]),
       verdictOn(

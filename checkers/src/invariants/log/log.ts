@@ -1,5 +1,5 @@
 import type { Anomaly, Checker, Extent, Verdict } from '../../checker.ts';
-import { atLeast, extent, extentOfExamples } from '../../extent.ts';
+import { atLeast, extent, extentOfExamples, passive } from '../../extent.ts';
 import { groupBy } from '../../tools/groups.ts';
 import type { History, Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
@@ -119,12 +119,12 @@ const EXPLAINED_MAX = 8;
 
 /** What each kind of anomaly affects, the worst first. */
 const EFFECTS = [
-  ['lost entry', 'acknowledged entries', 'were lost'],
+  ['lost entry', 'acknowledged entries', passive('lost')],
   ['dirty read', 'log entries', 'had never been sent successfully'],
   ['inconsistent offset', 'offsets', 'held different entries'],
   ['duplicate entry', 'log entries', 'repeated an earlier one'],
-  ['reordered entries', 'log entries', 'were reordered'],
-  ['read from the future', 'log entries', 'were polled before they were sent'],
+  ['reordered entries', 'log entries', passive('reordered')],
+  ['read from the future', 'log entries', passive('polled before they were sent')],
   ['lost entry', 'polls', 'left out entries'],
   ['reordered entries', 'polls', 'returned entries in the wrong order'],
   ['nonmonotonic poll', 'polls', 'returned entries that the client had already polled'],

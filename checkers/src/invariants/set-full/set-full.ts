@@ -1,5 +1,5 @@
 import type { Anomaly, Checker, Extent, Verdict } from '../../checker.ts';
-import { extent } from '../../extent.ts';
+import { extent, passive } from '../../extent.ts';
 import { histogram, quantiles } from '../../histogram.ts';
 import type { History } from '../../history.ts';
 import { rowsByKey } from '../../history/table.ts';
@@ -163,14 +163,22 @@ class Tally {
     const example = lost > lostAcknowledged && this.#firstLoss && { example: this.#firstLoss };
     return [
       lostAcknowledged > 0
-        ? extent(lostAcknowledged, acknowledged, 'acknowledged writes', 'were lost', 'lost').map((one) => ({
-            ...one,
-            ...example,
-          }))
-        : extent(lost, known, 'elements that clients had read', 'were lost', 'lost'),
+        ? extent(lostAcknowledged, acknowledged, 'acknowledged writes', passive('lost'), 'lost').map(
+            (one) => ({
+              ...one,
+              ...example,
+            }),
+          )
+        : extent(lost, known, 'elements that clients had read', passive('lost'), 'lost'),
       extent(unexpected, found, 'elements in reads', 'had never been written successfully', 'unexpected'),
-      extent(duplicated, found, 'elements in reads', 'were duplicated', 'duplicated'),
-      extent(this.#mayBeStale ? 0 : stale, known, 'written elements', 'were temporarily missing', 'stale'),
+      extent(duplicated, found, 'elements in reads', passive('duplicated'), 'duplicated'),
+      extent(
+        this.#mayBeStale ? 0 : stale,
+        known,
+        'written elements',
+        passive('temporarily missing'),
+        'stale',
+      ),
     ].flat();
   }
 

@@ -1,5 +1,5 @@
 import type { Anomaly, Checker, Verdict } from '../../checker.ts';
-import { extentsByKind } from '../../extent.ts';
+import { extentsByKind, passive } from '../../extent.ts';
 import type { History, Operation } from '../../history.ts';
 import { mapKey } from '../../history/values.ts';
 import { print } from '../../linearizable/models/print.ts';
@@ -79,9 +79,9 @@ function check(history: History, withinMs: number): Verdict {
           ? `${count(left, 'message')} may still be in the queue, or held by a consumer; receive and acknowledge until the queue stays empty${withinMs === Infinity ? ', and give the time within which the broker redelivers' : ` for ${withinMs} ms`}`
           : undefined,
     extents: extentsByKind(anomalies, facts.messages, 'messages', {
-      lost: 'were lost',
-      'not redelivered': 'were neither acknowledged nor redelivered',
-      'delivered after ack': 'were delivered after their acknowledgement',
+      lost: passive('lost'),
+      'not redelivered': passive('neither acknowledged nor redelivered'),
+      'delivered after ack': passive('delivered after their acknowledgement'),
       unexpected: 'had never been enqueued',
     }),
     facts,

@@ -1,5 +1,5 @@
 import type { Anomaly, Checker, Verdict } from '../../checker.ts';
-import { extent } from '../../extent.ts';
+import { extent, passive } from '../../extent.ts';
 import type { History, Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { rowsByKey } from '../../history/table.ts';
@@ -108,7 +108,7 @@ function check(history: History, mayDuplicate: boolean): Verdict {
     reason: missingEvidence(counts.dequeued, neverSearched),
     disproves: ['linearizable', 'total queue'],
     extents: [
-      ...extent(counts.lost, counts.acknowledged, 'acknowledged elements', 'were lost', 'lost'),
+      ...extent(counts.lost, counts.acknowledged, 'acknowledged elements', passive('lost'), 'lost'),
       ...extent(
         counts.unexpected,
         counts.dequeued,

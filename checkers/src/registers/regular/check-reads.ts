@@ -1,5 +1,5 @@
 import type { Extent, Verdict } from '../../checker.ts';
-import { extent } from '../../extent.ts';
+import { extent, passive } from '../../extent.ts';
 import type { History } from '../../history.ts';
 import { REGISTER_ACTIONS } from '../../linearizable/models/register.ts';
 import { registerSteps } from '../../linearizable/register/steps.ts';
@@ -41,7 +41,7 @@ export function checkReads(
         conflicts.length,
         history.keys.length,
         'keys',
-        'were read as if written in contradictory orders',
+        passive('read as if written in contradictory orders'),
       ),
     ],
     facts: {

@@ -1,5 +1,5 @@
 import type { Anomaly, CheckContext, Checker, Verdict } from '../../checker.ts';
-import { extent } from '../../extent.ts';
+import { extent, passive } from '../../extent.ts';
 import type { History } from '../../history.ts';
 import { Budget, whyUnknown } from '../../tools/budget.ts';
 import { atTime, count, clientName, subject } from '../../phrases.ts';
@@ -80,7 +80,12 @@ function check(history: History, context: CheckContext): Verdict {
     anomalies: forks.slice(0, EXPLAINED_PER_KIND).map((fork) => explain(history, snapshots, fork)),
     reason,
     disproves: ['serializable', 'snapshot isolation'],
-    extents: extent(forks.length, firstSeen.size - forks.length, 'pairs of keys', 'were seen in both orders'),
+    extents: extent(
+      forks.length,
+      firstSeen.size - forks.length,
+      'pairs of keys',
+      passive('seen in both orders'),
+    ),
     facts,
   });
 }
