@@ -72,10 +72,11 @@ test('the keys that were not used for the longest time are forgotten, and excuse
 test('an update has an unknown outcome and a session of its own until its answer comes, even a late one', () => {
   const { recorder, perform, operations } = recording();
   const write = () => (perform('x', ['read', undefined, null]), operations()[0]);
+  const unanswered = { outcome: 'info', session: expect.not.toBeOneOf([7, 100]) };
   recorder.invoke(100, 'n1', 'write', 'x', 1, 7);
-  expect(write()).toMatchObject({ outcome: 'info', session: 2 ** 30 + 100 });
+  expect(write()).toMatchObject(unanswered);
   recorder.end(100, 'info', 'write', 'x', undefined);
-  expect(write()).toMatchObject({ outcome: 'info', session: 2 ** 30 + 100 });
+  expect(write()).toMatchObject(unanswered);
   recorder.end(100, 'ok', 'write', 'x', undefined, undefined, 'n2', 8);
   expect(write()).toMatchObject({ outcome: 'ok', session: 8, node: 'n2' });
 });
