@@ -1,6 +1,7 @@
 /** Which ends of nodes count as crashes, and what the monitor knows about leaders. Both decide whether a run can pass. */
 import { expect, test } from 'vitest';
 import { readHistory } from '../judge/read-history.ts';
+import { marksNamed } from '../record/marks.ts';
 import { memoryRecorder } from '../record/recorder.ts';
 import type { Cluster, Node, NodeState } from '../runtime.ts';
 import type { System } from '../system.ts';
@@ -208,7 +209,7 @@ test('a new term and the silence of the leader are marked', async () => {
   await during(async () => {
     for (; term <= 3; term++) await time.sleep(1000);
   });
-  expect(marks().map(({ details }) => details)).toEqual([
+  expect(marksNamed(marks(), 'role').map(({ details }) => details)).toEqual([
     { role: 'leader', term: 1 },
     { role: 'leader', term: 2 },
     { role: 'other' },
