@@ -85,8 +85,15 @@ export async function drawTest(
     // Most steps of scenarios take a majority down.
     quorum: given.quorum ?? (hasScenario ? 'always' : undefined),
     outages: given.outages ?? true,
+    ...(target === 'real' && (nodes ?? system.size) === 1 && forOneServer(given)),
   };
 }
+
+/** Any fault of a single server takes the majority down, and a second one would have no effect meanwhile. So they come one at a time. */
+const forOneServer = ({ quorum = 'always', nemesisInterval = 1000 }: TestOptions): TestOptions => ({
+  quorum,
+  nemesisInterval,
+});
 
 /** The given options, and a variation of each other one that suits those before it, and gives up no promise that `--model` checks. */
 function drawSystemOptions(

@@ -1,9 +1,12 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { UsageError } from '../errors.ts';
+import type { Fault } from '../fault.ts';
+import { keepsMajority } from '../record/plan.ts';
 import { argumentsOf } from '../support/shell-words.ts';
 import { parseTest } from './command-line.ts';
 import { prepare } from './prepare.ts';
+import { whySkipped } from './skipped-faults.ts';
 
 test.each([
   ['raft', 'register'],
@@ -113,6 +116,23 @@ test('the swarm of an application has short faults on one service or link at a t
     }
     const again = parseTest(argumentsOf(plan.reproduce).slice(3)).options;
     expect((await prepare(system, again, { checkMachine: false })).plan.faults).toEqual(plan.faults);
+  }
+});
+
+test('the swarm of a single server has one fault at a time, aims faults of links at its clients, and skips none', async () => {
+  for (let seed = 1; seed <= 3; seed++) {
+    const options = { runtime: 'local', nemesis: 'swarm', nodes: 1, time: 300_000, seed } as const;
+    const { plan, faults } = await prepare('etcd', options, { checkMachine: false });
+    expect(plan.faults.map(({ fault, variant }) => `${fault}:${variant}`)).toEqual(
+      expect.arrayContaining(['partition:clients', 'reset:clients', 'lost-reply:clients']),
+    );
+    for (const scheduled of plan.faults) {
+      const cluster = { nodes: 1, keepsMajority: keepsMajority(plan, scheduled) };
+      expect(whySkipped(faults.get(scheduled.fault) as Fault, scheduled.variant, cluster)).toBeUndefined();
+      expect(scheduled.exclusive).toBe(true);
+    }
+    const again = parseTest(argumentsOf(plan.reproduce).slice(3)).options;
+    expect((await prepare('etcd', again, { checkMachine: false })).plan.faults).toEqual(plan.faults);
   }
 });
 

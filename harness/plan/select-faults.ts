@@ -1,12 +1,13 @@
 import { UsageError } from '../errors.ts';
 import { APPLICATION_VARIANTS, isScenario, type Fault } from '../fault.ts';
-import type { Capability, Runtime } from '../runtime.ts';
+import { CLIENTS, type Capability, type Runtime } from '../runtime.ts';
 import { intolerancesOf } from '../system.ts';
 import type { RuntimeTraits } from '../traits.ts';
 import { allFaults } from './fault-support.ts';
 import { loadNamedFaults, type ChosenFault } from './named-faults.ts';
 import { isKeyword, parseNemesis } from './parse.ts';
 import type { ResolvedTest } from './resolve-test.ts';
+import { whySkipped } from './skipped-faults.ts';
 import { supportedFaults } from './supported-faults.ts';
 import { drawFaults, drawForApplication, swarmTarget } from './swarm.ts';
 
@@ -74,6 +75,19 @@ function toleratedFaults(
   ]);
 }
 
+/** Whether the test has a single real node, such as one database with many clients. */
+const isOneServer = ({ traits, nodes }: FaultTarget): boolean => nodes === 1 && !traits.hasVirtualTime;
+
+/** A single server has links only to its clients, so faults of links are aimed at those. Faults that need more nodes are left out. */
+function forOneServer(fault: Fault): readonly ChosenFault[] {
+  const { variants, namedVariants = [] } = fault;
+  const works = (variant: string): boolean =>
+    whySkipped(fault, variant, { nodes: 1, keepsMajority: false }) === undefined;
+  if ([...variants, ...namedVariants].includes(CLIENTS))
+    return works(CLIENTS) ? [asIncluded(fault, CLIENTS)] : [];
+  return variants.length === 0 || variants.some(works) ? [asIncluded(fault)] : [];
+}
+
 /** The included faults that a swarm draws from. */
 async function forSwarm(
   faults: readonly Fault[],
@@ -88,7 +102,9 @@ async function forSwarm(
     traits.killLosesUnsyncedData
       ? needs.includes('disk')
       : traits.hasVirtualTime && nodes === 1 && needs.includes('shape');
-  const useful = supported.filter((fault) => !isIdle(fault)).map((fault) => asIncluded(fault));
+  const useful = supported
+    .filter((fault) => !isIdle(fault))
+    .flatMap((fault) => (isOneServer(target) ? forOneServer(fault) : [asIncluded(fault)]));
   if (target.isApplication)
     return useful.flatMap(({ fault }) =>
       [...fault.variants, ...(fault.namedVariants ?? [])]
@@ -110,8 +126,9 @@ async function forSwarm(
 function drawSwarm(
   candidates: readonly ChosenFault[],
   { options }: ResolvedTest,
-  { traits, nodes, isApplication }: FaultTarget,
+  target: FaultTarget,
 ): SelectedFaults {
+  const { traits, nodes, isApplication } = target;
   const upgrading = candidates.find(({ fault }) => fault.needs.includes('upgrade'));
   if (upgrading)
     throw new UsageError(`a swarm cannot draw ${upgrading.fault.name}, which needs --upgrade in every test`, {
@@ -120,9 +137,10 @@ function drawSwarm(
   const faults = [...new Set(candidates.map(({ fault }) => fault))].filter(
     ({ minNodes = 1 }) => minNodes <= nodes,
   );
-  const drawn = isApplication
-    ? drawForApplication(faults, options.seed, nodes)
-    : drawFaults(faults, options.seed, swarmTarget(traits), nodes);
+  const drawn =
+    isApplication || isOneServer(target)
+      ? drawForApplication(faults, options.seed, nodes)
+      : drawFaults(faults, options.seed, swarmTarget(traits), nodes);
   return {
     chosen: candidates.filter(({ fault }) => drawn.includes(fault)),
     kinds: faults.filter((fault) => !isScenario(fault)).map(({ name }) => name),

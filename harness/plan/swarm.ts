@@ -51,8 +51,8 @@ export function drawFaults(
 const ESSENTIAL_WEIGHT = 1 / 3;
 
 /**
- * Draw the faults for a test of an application. They come one at a time and cannot mask each other, so each test has all the common
- * ones, and some of the others.
+ * Draw the faults for a test of an application, or of a single server. Neither has a majority to lose, and there is no election
+ * whose steps one fault could hide from another. So each test has all the common faults, and some of the others.
  */
 export function drawForApplication(
   supported: readonly Fault[],
