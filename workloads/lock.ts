@@ -14,9 +14,10 @@ import { milliseconds, numberFrom, oneOf, wholeNumber } from './shared/options.t
 import { mutualExclusion } from './rules/mutual-exclusion/mutual-exclusion.ts';
 
 /**
- * The fencing token for the protected resource, and the duration of the lease. Null if the service has none.
+ * The fencing token for the protected resource, and the duration of the lease. Null if the service has none. The lease is `renewed` if a
+ * library keeps it alive, and tells the holder when the lock is lost.
  */
-export type Grant = readonly [token: number | null, leaseMs: number | null];
+export type Grant = readonly [token: number | null, leaseMs: number | null | 'renewed'];
 
 /** Each key is a lock. */
 export type LockOps = {
@@ -25,8 +26,11 @@ export type LockOps = {
    * after all faults are healed, and makes no difference to the service.
    */
   acquire: { in: void | 'settled'; out: false | Grant };
-  /** Accesses the protected resource with the token. Returns `false` if the resource rejected it. */
-  use: { in: number | null; out: boolean };
+  /**
+   * Accesses the protected resource with the token. Returns `false` if the resource rejected it. The holder of a `renewed` lock first asks
+   * its library. If the lock is lost, it leaves the resource alone and returns `lost`.
+   */
+  use: { in: number | null; out: boolean | 'lost' };
   /** Returns `false` if the lock had already been lost or released. A part of the releases is repeated. */
   release: { in: number | null; out: boolean };
 };
@@ -133,7 +137,7 @@ const lock: Workload<LockOps, LockOptions> = {
       'an acquire overlapped a hold by another process': acquireOverlappedHold,
     }),
     'a lock was used': (history) =>
-      hasOperation(history, ({ f, outcome }) => f === 'use' && outcome === 'ok'),
+      hasOperation(history, ({ f, outcome, output }) => f === 'use' && outcome === 'ok' && output !== 'lost'),
     ...(kills.length > 0 && {
       'a lock or its fencing token outlasted a kill': (history) => outlastedKill(history, kills),
     }),
@@ -240,10 +244,13 @@ class Holders implements OperationGenerator<LockOps> {
     const pending = this.#pending.get(process);
     if (type === 'invoke') return;
     if (type === 'info') this.#holding.delete(process);
+    const lost = value === 'lost' && this.#holding.get(process);
+    if (lost) lost.uses = 0;
     if (f !== 'acquire' || !pending) return;
     this.#pending.delete(process);
     if (type !== 'ok' || value === false) return void this.#refused.add(process);
-    const [token, leaseMs] = value as Grant;
+    const [token, lease] = value as Grant;
+    const leaseMs = lease === 'renewed' ? null : lease;
     this.longestLeaseMs = Math.max(this.longestLeaseMs, leaseMs ?? 0);
     const { deaths, stalls, stall } = this.#options;
     const stallMs = leaseMs !== null && leaseMs >= stall ? STALL_LEASES * leaseMs : stall;

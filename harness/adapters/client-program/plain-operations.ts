@@ -81,10 +81,13 @@ export const PLAIN_WORKLOADS: readonly PlainWorkload[] = [
   }),
   plain(lock, {
     acquire: [
-      v.union([v.literal(false), v.strictTuple([integerOrNull, v.nullable(v.number())])]),
+      v.union([
+        v.literal(false),
+        v.strictTuple([integerOrNull, v.nullable(v.union([v.number(), v.literal('renewed')]))]),
+      ]),
       'false, or [token, lease in ms], each of which may be null',
     ],
-    use: BOOLEAN,
+    use: [v.union([v.boolean(), v.literal('lost')]), 'true, false or "lost"'],
     release: BOOLEAN,
   }),
   plain(map, { read: INTEGER_OR_NULL, write: null, delete: null }),

@@ -29,7 +29,7 @@ export interface Lock {
 
 export function locksOf(history: History): Lock[] {
   return rowsByKey(history).map(({ key, rows }) => {
-    const open = new Map<number, { uses: Operation[]; releases: Operation[] }>();
+    const open = new Map<number, { acquire: Operation; uses: Operation[]; releases: Operation[] }>();
     const holds: Hold[] = [];
     const refused: Operation[] = [];
     const uncertain: Operation[] = [];
@@ -39,6 +39,7 @@ export function locksOf(history: History): Lock[] {
       const operation = history.operation(row);
       const { f, process, outcome, output } = operation;
       const hold = open.get(process);
+      if (f === 'use' && hold && !showsBelief(operation, hold.acquire)) continue;
       if (f === 'use') (hold?.uses ?? usesWithoutHold).push(operation);
       else if (f === 'release') {
         hold?.releases.push(operation);
@@ -57,6 +58,12 @@ export function locksOf(history: History): Lock[] {
     }
     return { key: history.keys[key], holds, refused, uncertain, failed, usesWithoutHold };
   });
+}
+
+/** Only its library knows whether a `renewed` lock is still held. So a use shows nothing unless its answer says that it took place. */
+function showsBelief(use: Operation, { output: grant }: Operation): boolean {
+  const isRenewed = Array.isArray(grant) && grant[1] === 'renewed';
+  return use.output !== 'lost' && (use.outcome === 'ok' || !isRenewed);
 }
 
 /** The output itself or, for an array, its first element, if that is a number. */

@@ -2,6 +2,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Verdict, type History, type HistoryEvent, type Operation, tabulate } from 'knossos-js';
 import { unlimited, runs } from '../../../checkers/src/linearizable/testing/reference-comparison.ts';
+import { historyFromPicture } from '../../../checkers/src/testing/history-from-picture.ts';
 import { mutualExclusion, type MutualExclusionOptions } from './mutual-exclusion.ts';
 
 /**
@@ -64,6 +65,19 @@ test.each([
   ['0a 0=1:9 0u 1a 0- 1=2 1u 1+', [{ kind: 'valid token rejected', operations: [0, 1] }]],
 ])('valid tokens must be accepted: %s', (text, anomalies) => {
   expect(judge(text, { promise: 'fencing' }).anomalies).toMatchObject(anomalies);
+});
+
+test.each([
+  ['"renewed"', '→ true ─|', false],
+  ['"renewed"', '→ "lost" ─|', true],
+  ['"renewed"', '─?', true],
+  ['null', '─?', false],
+])('with the lease %s, a late use that ends with %s keeps mutual exclusion: %s', (lease, end, valid) => {
+  const acquire = `|─ x: acquire → [null,${lease}] ─|`;
+  const late = historyFromPicture(
+    `A ${acquire}${' '.repeat(80)}|─ x: use ${end}\nB ${' '.repeat(45)}${acquire} |─ x: use → true ─|`,
+  );
+  expect((mutualExclusion().check(late, unlimited()) as Verdict).valid).toBe(valid);
 });
 
 test('with fencing, simultaneous holds are allowed if stale uses are rejected', () => {

@@ -44,7 +44,8 @@ export interface MutualExclusionOptions {
 /**
  * A lock service as its clients observe it. `acquire` returns false if the lock is taken, otherwise the
  * fencing token (a number, or the first element of an array; null without tokens). `use` accesses the
- * protected resource and returns whether the resource accepted it. `release` returns the lock.
+ * protected resource and returns whether the resource accepted it. `release` returns the lock. If the second element of a grant is
+ * `renewed`, a library keeps the lock alive. A use then counts only if it succeeds with another answer than `lost`.
  *
  * ```
  *   mutual exclusion   violated if two processes use the lock at the same time
