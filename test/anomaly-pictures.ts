@@ -120,7 +120,7 @@ function checkerFor(checker: string, options: Picture['options']): Checker {
   if (checker === 'orders') return orders();
   if (checker === 'mutual-exclusion') return mutualExclusion();
   if (checker === 'map-reads') return mapReads();
-  if (checker === 'watches') return watches();
+  if (checker === 'watches') return watches({ begins: options['begins'] === 'now' ? 'now' : 'entries' });
   if (checker === 'placement') return placement();
   if (checker === 'membership') return membership({ withinMs: Number(options['within-ms']) });
   if (checker === 'bank' && options['accounts']) return bank({ accounts: options['accounts'].split(',') });

@@ -1,7 +1,8 @@
 import { convergence, restrictTo, type History } from 'knossos-js';
+import type { Random } from '../harness/random.ts';
 import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
 import { watches } from './rules/watches/watches.ts';
-import type { PromisedEvents, WatchEvent } from './rules/watches/watchers.ts';
+import type { Beginning, PromisedEvents, WatchEvent } from './rules/watches/watchers.ts';
 import { finalReads } from './shared/final-reads.ts';
 import { milliseconds, numberFrom, oneOf, wholeNumber } from './shared/options.ts';
 import { keyName } from './shared/rotating-keys.ts';
@@ -18,13 +19,18 @@ export type WatchOps = {
    * Returns the events after the token, oldest first, and advances the token. If there are none, it waits for about 200 ms. Without a
    * token, it returns the current entries and their position. If the system no longer has the position, set the token to `undefined`:
    * a new watcher begins. Then throw `NotApplied`, or return the current entries and set the token to their position.
+   *
+   * The input `restart` stands for a watcher that has crashed since its last call. Close its stream, drop the events that were received
+   * but not returned, and resume from the token. A client may ignore it.
    */
-  watch: { in: void; out: readonly WatchEvent[] };
+  watch: { in: void | 'restart'; out: readonly WatchEvent[] };
 };
 
 export interface WatchOptions {
   /** What the system promises: an event for `all` changes, `coalesced` ones, or those of `concurrent` replicas without a common order. */
   readonly events: PromisedEvents;
+  /** What the first answer of a watcher has: the current `entries`, or nothing, because the watcher follows the changes from `now` on. */
+  readonly begins: Beginning;
   /** Number of keys in use at a time. */
   readonly keys: number;
   /** The share of operations that ask for events. */
@@ -36,7 +42,7 @@ export interface WatchOptions {
 const watch: Workload<WatchOps, WatchOptions> = {
   name: 'watch',
   about: 'writes and deletes keys, and watches them; no event may be skipped, repeated or out of order',
-  defaults: { events: 'all', keys: 4, watch: 0.5, within: 5000 },
+  defaults: { events: 'all', begins: 'entries', keys: 4, watch: 0.5, within: 5000 },
   reads: ['read', 'watch'],
   // A session that waits for a late answer is replaced, but watchers must go on across faults.
   ignoreLateAnswers: ['write', 'delete', 'watch'],
@@ -44,6 +50,7 @@ const watch: Workload<WatchOps, WatchOptions> = {
   sessions: ({ events }) => (events === 'concurrent' ? 'stay' : 'move seldom'),
   allowedValues: {
     events: oneOf('all', 'coalesced', 'concurrent'),
+    begins: oneOf('entries', 'now'),
     keys: wholeNumber(2, 100),
     watch: numberFrom({ above: 0, below: 1 }),
     within: milliseconds(),
@@ -51,8 +58,8 @@ const watch: Workload<WatchOps, WatchOptions> = {
   main: (options) => new Changes(options),
   final: ({ within }, _, main) => new CatchUp(main instanceof Changes ? [...main.keys] : [], within),
   finalWaitMs: ({ within }) => within,
-  checkers: ({ events, within }) => [
-    watches({ events, withinMs: within }),
+  checkers: ({ events, begins, within }) => [
+    watches({ events, begins, withinMs: within }),
     restrictTo(['write', 'delete', 'read'], convergence({ withinMs: within })),
   ],
   sometimes: ({ events }, { nodes }) => ({
@@ -70,6 +77,33 @@ export default watch;
 const DELETES = 0.3;
 /** The number of updates before the first watcher ends. */
 const FIRST_END = 20;
+/** The share of watches before which the watcher restarts. */
+const RESTARTS = 0.02;
+/** The longest time for which a watcher stalls, and the longest pause until the next one does, in ns. */
+const STALL = 4e9;
+/** The longest lull, and the longest time with updates between two lulls, in ns. */
+const LULL = 2.5e9;
+const BUSY = 4e9;
+
+/** A random time from a quarter of `longest` to all of it. */
+const upTo = (longest: number, random: Random): number => longest * (0.25 + 0.75 * random.fraction());
+
+/** A part of the run, in ns. */
+interface Period {
+  readonly from: number;
+  readonly until: number;
+}
+
+/** A period without updates. */
+interface Lull extends Period {
+  /** The processes that have replaced their watchers in it. */
+  readonly replaced: Set<number>;
+}
+
+function nextPeriod(time: number, longestPause: number, longest: number, random: Random): Period {
+  const from = time + upTo(longestPause, random);
+  return { from, until: from + upTo(longest, random) };
+}
 
 /**
  * The keys in use are a window that moves on, more and more slowly. So the last change of some key falls into each fault, and no later
@@ -77,6 +111,12 @@ const FIRST_END = 20;
  *
  * Every other process ends its watcher from time to time, so that new ones begin during faults, and list keys that no longer change.
  * That happens more and more seldom, because a system may send each new watcher its whole log.
+ *
+ * Watchers also crash and restart. One at a time first stalls for some seconds, so that it dies with events that it has received and
+ * not processed.
+ *
+ * A watcher that begins `now` has no position until its first event. So that faults meet watchers in this state, the updates then have
+ * lulls, at whose beginning every other process replaces its watcher.
  */
 class Changes implements OperationGenerator<WatchOps> {
   /** All keys so far. */
@@ -85,13 +125,49 @@ class Changes implements OperationGenerator<WatchOps> {
   #updates = 0;
   /** The number of updates after which the next watcher ends. */
   #nextEnd = FIRST_END;
+  /** The current or the next stall. Its session is the first one that watches after it has begun. */
+  #stall: (Period & { session?: number }) | undefined;
+  /** The current or the next lull. */
+  #lull: Lull | undefined;
 
   constructor(options: WatchOptions) {
     this.#options = options;
   }
 
-  next({ process, random, readOnly = false }: Turn): Invocation<WatchOps> {
-    if (readOnly || random.fraction() < this.#options.watch) return this.#watch(process);
+  next(turn: Turn): Invocation<WatchOps> | 'wait' {
+    const { process, random, readOnly = false } = turn;
+    const lull = this.#lullAt(turn);
+    const mayUpdate = !readOnly && lull === undefined;
+    if (mayUpdate && random.fraction() >= this.#options.watch) return this.#update(random);
+    const stall = this.#stallOf(turn);
+    if (stall === 'goes on') return mayUpdate ? this.#update(random) : 'wait';
+    if (stall === 'ends' || random.fraction() < RESTARTS) return { f: 'watch', value: 'restart' };
+    if (lull === undefined || process % 2 === 0 || lull.replaced.has(process)) return this.#watch(process);
+    lull.replaced.add(process);
+    return { f: 'watch', afterwards: 'end' };
+  }
+
+  /** The lull that this turn falls into, if there is one. */
+  #lullAt({ time, random }: Turn): Lull | undefined {
+    if (this.#options.begins !== 'now') return undefined;
+    if (this.#lull === undefined || time >= this.#lull.until)
+      this.#lull = { ...nextPeriod(time, BUSY, LULL, random), replaced: new Set() };
+    return time >= this.#lull.from ? this.#lull : undefined;
+  }
+
+  /** What becomes of the stall of this turn's session, if it has one. */
+  #stallOf({ process, session = process, time, random }: Turn): 'goes on' | 'ends' | undefined {
+    // A stalled session may end before it watches again.
+    if (this.#stall === undefined || time >= this.#stall.until + STALL)
+      this.#stall = nextPeriod(time, STALL, STALL, random);
+    const stall = this.#stall;
+    if (time < stall.from || (stall.session ??= session) !== session) return undefined;
+    if (time < stall.until) return 'goes on';
+    this.#stall = undefined;
+    return 'ends';
+  }
+
+  #update(random: Random): Invocation<WatchOps> {
     const value = ++this.#updates;
     const number = Math.floor(Math.sqrt(value) / 2) + random.below(this.#options.keys);
     const key = keyName(number);

@@ -31,7 +31,10 @@ export interface WatchedStore<Position> extends Omit<Client<WatchOps>, 'watch'> 
 /** The system has discarded the events after a position, for example by a compaction. */
 export class PositionGone extends NotApplied {}
 
-/** The client of the workload `watch`. It keeps its watch open, and resumes it after an error, or if the session has gone on elsewhere. */
+/**
+ * The client of the workload `watch`. It keeps its watch open, and resumes it after an error, after a restart of the
+ * watcher, or if the session has gone on elsewhere.
+ */
 export function watchClientOn<Position>(
   open: (connection: Connection) => WatchedStore<Position>,
 ): ClientBinding {
@@ -55,7 +58,8 @@ export function watchClientOn<Position>(
       write: store.write,
       delete: store.delete,
       read: store.read,
-      async watch({ session, signal }) {
+      async watch({ value, session, signal }) {
+        if (value === 'restart') closeCursor();
         const token = session.token as Position | undefined;
         try {
           const { events, position } = await (token === undefined
@@ -74,6 +78,97 @@ export function watchClientOn<Position>(
         closeCursor();
         await store.close();
       },
+    };
+  });
+}
+
+/** A store whose library keeps the position of a watcher, and reconnects by itself. */
+export interface SubscribedStore extends Partial<Omit<Client<WatchOps>, 'watch'>> {
+  /**
+   * Subscribe to the changes from now on, over a connection that {@link close} leaves open. Resolves, once the system has accepted the
+   * subscription, with the function that ends it.
+   */
+  subscribe(receive: (event: WatchEvent) => void): Promise<() => unknown>;
+  close(): unknown;
+}
+
+/** A subscription ends if no session has asked it for events for this long. */
+const IDLE_MS = 20_000;
+
+/** A subscription of a library, and the events that it has delivered. It is the token of its session. */
+class Subscription {
+  readonly node: string;
+  readonly #time: Time;
+  readonly #arrivals: Arrivals;
+  readonly #events: WatchEvent[] = [];
+  #unsubscribe: (() => unknown) | undefined;
+  #idle: ReturnType<Time['after']> | undefined;
+
+  constructor({ node, time }: Connection) {
+    this.node = node.name;
+    this.#time = time;
+    this.#arrivals = new Arrivals(time);
+  }
+
+  get isOpen(): boolean {
+    return this.#unsubscribe !== undefined;
+  }
+
+  async open(store: SubscribedStore): Promise<void> {
+    this.#unsubscribe = await store.subscribe((event) => {
+      this.#events.push(event);
+      this.#arrivals.notify();
+    });
+    this.#keepOpen();
+  }
+
+  async next(signal: AbortSignal): Promise<readonly WatchEvent[]> {
+    this.#keepOpen();
+    if (this.#events.length === 0) await this.#arrivals.wait(signal);
+    return this.#events.splice(0);
+  }
+
+  close(): void {
+    this.#idle?.cancel();
+    // The library may fail to end a subscription whose connection is broken. Nobody reads its events any more.
+    void Promise.resolve(this.#unsubscribe?.()).catch(() => {});
+    this.#unsubscribe = undefined;
+  }
+
+  #keepOpen(): void {
+    this.#idle?.cancel();
+    this.#idle = this.#time.after(IDLE_MS, () => this.close());
+  }
+}
+
+/**
+ * The client of the workload `watch` for such a library. Use it with the workload's option `begins: 'now'`. A subscription outlives the
+ * client that opened it, because Labrys replaces a client after each write of unknown outcome, and the subscription is there to meet faults.
+ */
+export function subscriberOn(open: (connection: Connection) => SubscribedStore): ClientBinding {
+  return clientFor(watch, (connection) => {
+    const store = open(connection);
+    /** The subscription that this client has served last. Its session has ended if a watch comes without a token. */
+    let last: Subscription | undefined;
+    return {
+      write: store.write,
+      delete: store.delete,
+      read: store.read,
+      async watch({ session, signal, answeredBy }) {
+        const own = session.token as Subscription | undefined;
+        if (own?.isOpen) {
+          last = own;
+          answeredBy(own.node);
+          return await own.next(signal);
+        }
+        session.token = undefined;
+        last?.close();
+        const subscription = new Subscription(connection);
+        await subscription.open(store);
+        session.token = last = subscription;
+        return [];
+      },
+      [Symbol.asyncDispose]: async () => void (await store.close()),
     };
   });
 }

@@ -24,9 +24,11 @@ export class Agreement {
 
   /** With one sequence of all changes, each has one successor and one predecessor. */
   #otherNeighbour({ events }: Watcher): Anomaly | undefined {
-    const changes = events.filter(({ write, replaces }) => write ?? replaces);
+    const changes = events.filter(({ write, replaces, wasKnown }) => write ?? replaces ?? !wasKnown);
     for (let i = 1; i < changes.length; i++) {
       const pair = [changes[i - 1], changes[i]] as const;
+      // The deletion of a value that this watcher never knew cannot be identified.
+      if (pair.some(({ write, replaces }) => !write && !replaces)) continue;
       const [first, second] = pair.map(idOf);
       const other = [this.#byFirst.get(first), this.#bySecond.get(second)].find(
         (known) => known && (idOf(known[0]) !== first || idOf(known[1]) !== second),

@@ -12,22 +12,27 @@ export function finalReadsOf({ watches, reads }: Watcher, from: number): readonl
 
 /** The first of these reads whose result the copy never had from then on. An update of unknown outcome may still take effect. */
 export function wrongCopy(
-  { watches, events, copy }: Watcher,
+  { begins, watches, events, copy }: Watcher,
   reads: readonly Operation[],
   updates: Updates,
 ): Anomaly | undefined {
   const last = watches[watches.length - 1];
   const late = events.filter(({ watch }) => watch.return > (reads[0]?.call ?? Infinity));
+  const known = new Set(events.map(({ key }) => key));
   for (const read of reads) {
     const { key, output = null } = read;
+    const write = updates.writeOf(key as Key, output);
+    // A watcher that began without the entries need not know a value that was written before.
+    if (begins === 'now' && !known.has(key as Key) && (write?.call ?? -1) < watches[0].return) continue;
     const entry = copy.get(key as Key);
     const replaced = late.filter((event) => event.key === key && event.watch.return > read.call);
+    if (replaced.some(({ wasKnown }) => !wasKnown)) continue;
     if ([entry, ...replaced.map(({ replaces }) => replaces)].some((one) => (one?.value ?? null) === output))
       continue;
     const kept = entry ? `has ${nameOf(entry)}` : `lacks ${key}`;
     const found = anomaly(
       'wrong copy',
-      [last, read, entry?.watch, updates.writeOf(key as Key, output)].filter((one) => one !== undefined),
+      [last, read, entry?.watch, write].filter((one) => one !== undefined),
       `${subject(read)} read ${key}${atTime(read.callTime)} and got ${output === null ? 'nothing' : print(output)}, but the copy that it keeps from its events ${kept}, and its watch had no more events${atTime(last.callTime)}.`,
     );
     return { ...found, impossible: last.id };

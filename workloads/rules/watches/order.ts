@@ -23,6 +23,19 @@ export function repeatedEvent({ initial, events }: Watcher, promised: PromisedEv
   return undefined;
 }
 
+/** For a watcher that has asked only for new events: the first one whose write had completed before the watch began. */
+export function oldEvent({ begins, watches: [first], events }: Watcher): Anomaly | undefined {
+  const event = begins === 'now' && events.find(({ write }) => write && write.return < first.call);
+  if (!event) return undefined;
+  const write = event.write as Operation;
+  const found = anomaly(
+    'old event',
+    [event.watch, write, first, ...callsOf(event)],
+    `${receipt(event)}, although that write had completed${atTime(write.returnTime)}, and the watcher had asked only for the changes after its start${atTime(first.callTime)}.`,
+  );
+  return { ...found, impossible: event.watch.id };
+}
+
 /** Writes with the same result have an order. */
 const SCOPES: Readonly<Record<PromisedEvents, (write: Operation) => unknown>> = {
   all: () => '',

@@ -8,7 +8,7 @@ import { callsOf, nameOf, receipt, type Received, type Watcher } from './watcher
  * watcher `hasCaughtUp`, no later event is needed.
  */
 export function skippedWrite(watcher: Watcher, updates: Updates, hasCaughtUp: boolean): Anomaly | undefined {
-  const { watches, initial, events } = watcher;
+  const { begins, watches, initial, events } = watcher;
   const received = new Set([...initial, ...events].map(({ write }) => write));
   // The first answer may be outdated. But it includes no write that began after it, or after a write with an event.
   const start = events.reduce(
@@ -20,7 +20,10 @@ export function skippedWrite(watcher: Watcher, updates: Updates, hasCaughtUp: bo
   const end = hasCaughtUp ? Infinity : (latestCalls(events, updates).at(-1) ?? -1);
   const skipped = [...updates.acknowledged]
     .flatMap(([key, writes]) => {
-      const from = Math.min(start, entries.get(key) ?? lastReturn(updates.deletesOf(key), start));
+      const from =
+        begins === 'now'
+          ? start
+          : Math.min(start, entries.get(key) ?? lastReturn(updates.deletesOf(key), start));
       return between(writes, from, end).filter((write) => !received.has(write));
     })
     .toSorted((a, b) => a.call - b.call)

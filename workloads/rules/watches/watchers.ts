@@ -12,6 +12,14 @@ import type { Updates } from './updates.ts';
  */
 export type PromisedEvents = 'all' | 'coalesced' | 'concurrent';
 
+/**
+ * How a watcher begins.
+ *
+ * - `entries`: its first answer has the current entries.
+ * - `now`: its first answer is empty, and it receives the changes from then on. It knows nothing about a key until its first event.
+ */
+export type Beginning = 'entries' | 'now';
+
 /** The new value of a key, or null if it was deleted. */
 export type WatchEvent = readonly [key: string, value: number | null];
 
@@ -26,10 +34,13 @@ export interface Received {
   readonly write: Operation | undefined;
   /** The event whose value it replaces in the watcher's copy. */
   readonly replaces: Received | undefined;
+  /** Whether the watcher knew before this event which value the key had, or that it had none. */
+  readonly wasKnown: boolean;
 }
 
 /** One session, and the copy that it keeps from its events. */
 export interface Watcher {
+  readonly begins: Beginning;
   /** Its successful calls. */
   readonly watches: readonly Operation[];
   readonly reads: readonly Operation[];
@@ -42,18 +53,27 @@ export interface Watcher {
 }
 
 /** The sessions with a successful `watch`. Each is built when it is needed, because all have about as many events as there are updates. */
-export function* watchersOf(history: History, updates: Updates): Iterable<Watcher> {
+export function* watchersOf(history: History, updates: Updates, begins: Beginning): Iterable<Watcher> {
   const answered = [...history].filter(
     ({ f, outcome }) => outcome === 'ok' && (f === 'watch' || f === 'read'),
   );
   for (const operations of groupBy(answered, ({ session }) => session).values()) {
     const watches = operations.filter(({ f }) => f === 'watch');
     if (watches.length > 0)
-      yield { watches, reads: operations.filter(({ f }) => f === 'read'), ...replay(watches, updates) };
+      yield {
+        watches,
+        reads: operations.filter(({ f }) => f === 'read'),
+        ...replay(watches, updates, begins),
+      };
   }
 }
 
-function replay(watches: readonly Operation[], updates: Updates): Omit<Watcher, 'watches' | 'reads'> {
+function replay(
+  watches: readonly Operation[],
+  updates: Updates,
+  begins: Beginning,
+): Omit<Watcher, 'watches' | 'reads'> {
+  const seen = new Set<Key>();
   const copy = new Map<Key, Received>();
   const events: Received[] = [];
   let initial: readonly Received[] = [];
@@ -61,14 +81,16 @@ function replay(watches: readonly Operation[], updates: Updates): Omit<Watcher, 
     const watchBefore = i > 0 ? watches[i - 1] : undefined;
     for (const [key, value] of watch.output as readonly WatchEvent[]) {
       const write = value === null ? undefined : updates.writeOf(key, value);
-      const event = { key, value, watch, watchBefore, write, replaces: copy.get(key) };
+      const wasKnown = begins === 'entries' || seen.has(key);
+      const event = { key, value, watch, watchBefore, write, replaces: copy.get(key), wasKnown };
+      seen.add(key);
       if (value === null) copy.delete(key);
       else copy.set(key, event);
-      if (i > 0) events.push(event);
+      if (i > 0 || begins === 'now') events.push(event);
     }
-    if (i === 0) initial = [...copy.values()];
+    if (i === 0 && begins === 'entries') initial = [...copy.values()];
   }
-  return { initial, events, copy };
+  return { begins, initial, events, copy };
 }
 
 /** `x = 5`, or `the deletion of x`. */
@@ -81,9 +103,11 @@ export function receipt(event: Received, name: string = nameOf(event)): string {
   const { watch, watchBefore } = event;
   const action = hasMoved(event)
     ? `moved its watch from ${watchBefore?.node} to ${watch.node}`
-    : watchBefore
-      ? 'watched'
-      : 'began to watch';
+    : !watchBefore
+      ? 'began to watch'
+      : watch.input === 'restart'
+        ? 'restarted its watch'
+        : 'watched';
   return `${subject(watch)} ${action}${atTime(watch.callTime)} and received ${name}`;
 }
 

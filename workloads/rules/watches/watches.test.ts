@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { runs, unlimited } from '../../../checkers/src/linearizable/testing/reference-comparison.ts';
 import { historyFromPicture } from '../../../checkers/src/testing/history-from-picture.ts';
 import { isExplained } from './testing/brute-force.ts';
-import type { WatchEvent } from './watchers.ts';
+import type { Beginning, WatchEvent } from './watchers.ts';
 import { watches, type WatchesOptions } from './watches.ts';
 
 const judge = (history: History, options: WatchesOptions = {}): Promise<Verdict> =>
@@ -13,7 +13,11 @@ const judge = (history: History, options: WatchesOptions = {}): Promise<Verdict>
 type Mistake = 'none' | 'skip' | 'repeat' | 'swap' | 'invent';
 
 /** Update i takes effect at the time 10 i, and lasts for up to `overlap` longer on each side. All watchers receive a last write to z. */
-const histories = (overlap: number, outcomes: readonly ('ok' | 'info' | 'fail')[]) =>
+const histories = (
+  overlap: number,
+  outcomes: readonly ('ok' | 'info' | 'fail')[],
+  begins: Beginning = 'entries',
+) =>
   fc
     .record({
       updates: fc.array(
@@ -67,7 +71,7 @@ const histories = (overlap: number, outcomes: readonly ('ok' | 'info' | 'fail')[
         const later = withMistake(changes.slice(start).flat(), mistake, at);
         const began = 10 * (start + delay) - 5;
         const answers: (readonly WatchEvent[])[] = [
-          changes.slice(0, start).flat(),
+          begins === 'now' ? [] : changes.slice(0, start).flat(),
           later.slice(0, cut),
           [...later.slice(cut), ['z', 9]],
         ];
@@ -95,16 +99,19 @@ function withMistake(events: readonly WatchEvent[], mistake: Mistake, at: number
 }
 
 describe.each(['all', 'coalesced'] as const)('with %s events', (events) => {
-  test('a history that some order explains is never accused', async () => {
-    await fc.assert(
-      fc.asyncProperty(histories(25, ['ok', 'ok', 'ok', 'info', 'fail']), async (recorded) => {
-        const { history } = tabulate(recorded);
-        const { valid } = await judge(history, { events });
-        expect(valid === false && isExplained(history, events)).toBe(false);
-      }),
-      { numRuns: runs(200) },
-    );
-  });
+  test.each(['entries', 'now'] as const)(
+    'a history that some order explains is never accused: begins=%s',
+    async (begins) => {
+      await fc.assert(
+        fc.asyncProperty(histories(25, ['ok', 'ok', 'ok', 'info', 'fail'], begins), async (recorded) => {
+          const { history } = tabulate(recorded);
+          const { valid } = await judge(history, { events, begins });
+          expect(valid === false && isExplained(history, events, begins)).toBe(false);
+        }),
+        { numRuns: runs(200) },
+      );
+    },
+  );
 
   test('if updates do not overlap, every history that no order explains is accused', async () => {
     await fc.assert(
@@ -130,10 +137,10 @@ test('what breaks the promise of concurrent replicas also breaks that of coalesc
 });
 
 /** The kind of anomaly under each promise. */
-async function kindsOf(picture: string): Promise<readonly (string | undefined)[]> {
+async function kindsOf(picture: string, begins?: Beginning): Promise<readonly (string | undefined)[]> {
   const history = historyFromPicture(picture);
   const promises = ['all', 'coalesced', 'concurrent'] as const;
-  const verdicts = await Promise.all(promises.map((events) => judge(history, { events })));
+  const verdicts = await Promise.all(promises.map((events) => judge(history, { events, begins })));
   return verdicts.map(({ anomalies }) => anomalies[0]?.kind);
 }
 
@@ -230,6 +237,40 @@ test.each([
   ],
 ])('%s', async (_, picture, kinds) => {
   expect(await kindsOf(picture)).toEqual(kinds);
+});
+
+test.each([
+  [
+    'need not know an earlier write',
+    `
+     n1 |─ x: write 1 ─|                  |─ y: write 2 ─|
+     n2                  |─ watch → [] ─|                  |─ watch → [["y",2]] ─| |─ x: read → 1 ─| |─ watch → [] ─|`,
+    [undefined, undefined, undefined],
+  ],
+  [
+    'must not receive an earlier write',
+    `
+     n1 |─ x: write 1 ─|
+     n2                  |─ watch → [] ─| |─ watch → [["x",1]] ─|`,
+    ['old event', 'old event', undefined],
+  ],
+  [
+    'must receive a later write',
+    `
+     n1                  |─ x: write 1 ─|
+     n2 |─ watch → [] ─|                  |─ x: read → 1 ─| |─ watch → [] ─|`,
+    ['wrong copy', 'wrong copy', 'wrong copy'],
+  ],
+  [
+    'agrees with another one, although it does not know the value that was deleted',
+    `
+     n1                  |─ x: write 1 ─|                  |─ y: write 2 ─| |─ x: delete ─| |─ y: write 3 ─|
+     n2 |─ watch → [] ─|                                                                                     |─ watch → [["x",1],["y",2],["x",null],["y",3]] ─|
+     n3                                   |─ watch → [] ─|                                                   |─ watch → [["y",2],["x",null],["y",3]] ─|`,
+    [undefined, undefined, undefined],
+  ],
+])('a watcher that begins without the entries %s', async (_, picture, kinds) => {
+  expect(await kindsOf(picture, 'now')).toEqual(kinds);
 });
 
 test.each([

@@ -3,14 +3,16 @@ import type { Anomaly, CheckContext, Checker, History, Operations, Verdict } fro
 import { Agreement } from './agreement.ts';
 import { deletionWithoutCause, eventWithoutCause } from './causes.ts';
 import { finalReadsOf, wrongCopy } from './final-copy.ts';
-import { reorderedEvent, repeatedEvent } from './order.ts';
+import { oldEvent, reorderedEvent, repeatedEvent } from './order.ts';
 import { skippedDelete, skippedWrite } from './skipped.ts';
 import { Updates } from './updates.ts';
-import { watchersOf, type PromisedEvents, type Watcher } from './watchers.ts';
+import { watchersOf, type Beginning, type PromisedEvents, type Watcher } from './watchers.ts';
 
 export interface WatchesOptions {
   /** What the system promises. Default: `all`. */
   readonly events?: PromisedEvents;
+  /** Whether a watcher begins with the current `entries`, or `now`, without them. Default: `entries`. */
+  readonly begins?: Beginning;
   /** Time after the last update and the last fault within which all events must arrive, in ms. Default: 0. */
   readonly withinMs?: number;
 }
@@ -33,6 +35,9 @@ export interface WatchesOptions {
  * | none is skipped | yes | no | no |
  * | in the end, a watcher's copy equals its reads | yes | yes | yes |
  *
+ * With `begins: 'now'`, the first answer has no entries. Unless replicas are concurrent, the watcher must then receive no write that had
+ * completed before it began. It need not receive the deletion of a value that it never knew.
+ *
  * A watcher that reads keys after the last update, and then asks for events until there are none, has caught up and must have them all.
  * The deletion of an absent key may have any number of events. Only a watcher's first anomaly is reported, because others follow
  * from it. The rules follow the watch guarantees of etcd's robustness tests, but need no revisions. Almost linear in the number of received
@@ -40,6 +45,7 @@ export interface WatchesOptions {
  */
 export function watches<Ops extends Operations = Operations>({
   events = 'all',
+  begins = 'entries',
   withinMs = 0,
 }: WatchesOptions = {}): Checker<Ops> {
   return defineChecker({
@@ -54,7 +60,7 @@ export function watches<Ops extends Operations = Operations>({
     // The rules about the end apply only from `withinMs` after the faults were healed.
     isSafety: true,
     bytesPerOperation: 1000,
-    check: (history, context) => check(history, events, withinMs, context),
+    check: (history, context) => check(history, { events, begins, withinMs }, context),
   });
 }
 
@@ -71,6 +77,7 @@ const isEventList = (value: unknown): boolean =>
 
 const EFFECTS = {
   'event without cause': 'received events that nobody had caused',
+  'old event': 'received events from before they began',
   'repeated event': 'received events twice',
   'reordered event': 'received events out of order',
   'skipped event': 'missed events',
@@ -78,7 +85,11 @@ const EFFECTS = {
   'wrong copy': 'ended with a wrong copy',
 };
 
-function check(history: History, promised: PromisedEvents, withinMs: number, context: CheckContext): Verdict {
+function check(
+  history: History,
+  { events: promised, begins, withinMs }: Required<WatchesOptions>,
+  context: CheckContext,
+): Verdict {
   const updates = new Updates(history);
   if (updates.ambiguous)
     return verdictFrom('watches', {
@@ -91,7 +102,7 @@ function check(history: History, promised: PromisedEvents, withinMs: number, con
   const agreement = promised === 'concurrent' ? undefined : new Agreement(promised);
   const anomalies: Anomaly[] = [];
   const facts = { watchers: 0, events: 0, 'copies compared in the end': 0 };
-  for (const watcher of watchersOf(history, updates)) {
+  for (const watcher of watchersOf(history, updates, begins)) {
     const reads = finalReadsOf(watcher, quietFrom + withinMs * 1e6);
     facts.watchers++;
     facts.events += watcher.events.length;
@@ -122,6 +133,7 @@ function inOwnEvents(watcher: Watcher, updates: Updates, promised: PromisedEvent
     return eventWithoutCause(watcher, updates) ?? reorderedEvent(watcher, promised);
   return (
     eventWithoutCause(watcher, updates) ??
+    oldEvent(watcher) ??
     repeatedEvent(watcher, promised) ??
     reorderedEvent(watcher, promised) ??
     (promised === 'all' ? skipped(watcher, updates, false) : undefined) ??

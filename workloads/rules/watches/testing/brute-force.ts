@@ -1,18 +1,33 @@
 import type { History, Operation } from 'knossos-js';
-import type { WatchEvent } from '../watchers.ts';
+import type { Beginning, WatchEvent } from '../watchers.ts';
 
 /**
  * Whether some order of the updates that respects real time explains all watchers, by trying every one. Each process is a watcher. Its
- * first answer is the state after some of the updates, and its events are the changes from there: all of them, or some.
+ * first answer is the state after some of the updates, and its events are the changes from there: all of them, or some. If watchers begin
+ * `now`, the first answer is empty, and no event is of a write that had completed before it.
  */
-export function isExplained(history: History, promised: 'all' | 'coalesced'): boolean {
+export function isExplained(
+  history: History,
+  promised: 'all' | 'coalesced',
+  begins: Beginning = 'entries',
+): boolean {
   const operations = [...history];
   const updates = operations.filter(({ f, outcome }) => f !== 'watch' && outcome !== 'fail');
   const watches = operations.filter(({ f, outcome }) => f === 'watch' && outcome === 'ok');
   const watchers = [...new Set(watches.map(({ process }) => process))].map((id) =>
     watches.filter(({ process }) => process === id),
   );
-  const explains = promised === 'all' ? isPartOf : isExtractOf;
+  const isOld = ([key, value]: WatchEvent, start: Operation): boolean =>
+    updates.some((one) => one.key === key && one.input === value && one.return < start.call);
+  if (
+    begins === 'now' &&
+    watchers.some((calls) =>
+      calls.flatMap(eventsOf).some((event) => event[1] !== null && isOld(event, calls[0])),
+    )
+  )
+    return false;
+  const explains = (order: readonly Operation[], calls: readonly Operation[]): boolean =>
+    promised === 'all' ? isPartOf(order, calls, begins) : isExtractOf(order, calls);
   for (const order of ordersOf(updates)) if (watchers.every((calls) => explains(order, calls))) return true;
   return false;
 }
@@ -37,15 +52,20 @@ const stateAfter = (events: readonly WatchEvent[]): string =>
     [...new Map(events)].filter(([, value]) => value !== null).toSorted(([a], [b]) => a.localeCompare(b)),
   );
 
-function isPartOf(order: readonly Operation[], [first, ...others]: readonly Operation[]): boolean {
+function isPartOf(
+  order: readonly Operation[],
+  [first, ...others]: readonly Operation[],
+  begins: Beginning,
+): boolean {
   const states = Array.from({ length: order.length + 1 }, (_, n) =>
     stateAfter(order.slice(0, n).map(eventOf)),
   );
   const hasBegun = (length: number, watch: Operation): boolean =>
     order.slice(0, length).every(({ call }) => call < watch.return);
   return states.some((state, start) => {
-    if (state !== stateAfter(eventsOf(first)) || !hasBegun(start, first)) return false;
-    const copy = new Map(eventsOf(first));
+    if ((begins === 'entries' && state !== stateAfter(eventsOf(first))) || !hasBegun(start, first))
+      return false;
+    const copy = new Map(order.slice(0, start).map(eventOf));
     let at = start;
     return others.every((watch) =>
       eventsOf(watch).every(([key, value]) => {
