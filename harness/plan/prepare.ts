@@ -58,7 +58,7 @@ export async function prepare(
   const test = await resolveTest(specifier, requestedOptions);
   const { system, project, options, settings, nemesis } = test;
   const load = await selectWorkload(test);
-  requirePackages(system.packages?.(settings) ?? [], system.name);
+  requirePackages(system.packages?.(settings, load.workload.name) ?? [], system.name);
 
   const machines = await selectMachines(test);
   const nodes = options.nodes ?? machines.nodes ?? system.size ?? defaultNodes;

@@ -6,6 +6,7 @@ import { eventually } from '../http-api.ts';
 import { clientsOf, swarmWorkloads } from '../postgresql/clients.ts';
 import { ACCESS, FIND_PROGRAMS, SETTINGS } from '../postgresql/start.ts';
 import postgresql from '../postgresql/system.ts';
+import { watchClientOf } from '../postgresql/watch.ts';
 import { runAs } from '../run-as.ts';
 
 /** A paused or partitioned node must not delay the queries to the other nodes. */
@@ -35,7 +36,7 @@ export default defineSystem({
     },
     version: versions.option,
   },
-  packages: () => ['pg@8'],
+  packages: postgresql.packages,
   recipe: (self, members, settings) => ({
     command: runAs('postgres', self, settings, START_BOTH, self.address('client')),
     files: {
@@ -65,7 +66,8 @@ export default defineSystem({
       );
   },
   leaders: postgresql.leaders,
-  clients: clientsOf({ hasFailover: true }),
+  clients: [...clientsOf({ hasFailover: true }), watchClientOf({ hasFailover: true })],
+  workloads: postgresql.workloads,
   swarmWorkloads,
 });
 
@@ -101,6 +103,8 @@ function configOf(self: Member, settings: Settings): object {
         loop_wait: 1,
         retry_timeout: 2,
         synchronous_mode: isSynchronous(settings),
+        // Patroni would drop the slots of watchers, because it has not created them.
+        ignore_slots: [{ type: 'logical' }],
         postgresql: {
           use_pg_rewind: true,
           parameters: { ...SETTINGS, synchronous_commit: settings.options['commit'] ?? 'on' },

@@ -11,9 +11,11 @@ export const SCHEMA = [
   'CREATE SEQUENCE ids',
 ];
 
+export const WRITE_REGISTER =
+  'INSERT INTO registers VALUES ($1, $2) ON CONFLICT (name) DO UPDATE SET value = excluded.value';
+
 const statements: Statements = {
-  writeRegister:
-    'INSERT INTO registers VALUES ($1, $2) ON CONFLICT (name) DO UPDATE SET value = excluded.value',
+  writeRegister: WRITE_REGISTER,
   compareAndSet: 'UPDATE registers SET value = $3 WHERE name = $1 AND value = $2 RETURNING name',
   addToCounter:
     'INSERT INTO counters VALUES ($1, $2) ON CONFLICT (name) DO UPDATE SET sum = counters.sum + excluded.sum',

@@ -56,11 +56,16 @@ export class Database implements SqlDatabase {
     for (const session of this.#open.values()) session.close();
   }
 
-  async #primary(signal: AbortSignal): Promise<Session> {
+  /** `host:port` of the primary. Throws {@link NotApplied} if there is none. */
+  async primaryAddress(signal: AbortSignal): Promise<string> {
     if (this.#hasFailover && this.#open.get(this.#primaryNode?.address('sql') ?? '')?.closed !== false)
       this.#primaryNode = await this.#findPrimary(signal);
     if (this.#primaryNode === undefined) throw new NotApplied('there is no primary');
-    return this.#session(this.#primaryNode.address('sql'), this.#isolation, signal);
+    return this.#primaryNode.address('sql');
+  }
+
+  async #primary(signal: AbortSignal): Promise<Session> {
+    return await this.#session(await this.primaryAddress(signal), this.#isolation, signal);
   }
 
   /**

@@ -43,6 +43,10 @@ export const SETTINGS = {
   deadlock_timeout: '50ms',
   // Limits how long a client that disappears in a transaction blocks the others.
   idle_in_transaction_session_timeout: '2s',
+  // Each watcher has a logical slot. Those of watchers that ended during a fault remain.
+  wal_level: 'logical',
+  max_wal_senders: '64',
+  max_replication_slots: '256',
   wal_receiver_timeout: '5s',
   wal_retrieve_retry_interval: '500ms',
 };

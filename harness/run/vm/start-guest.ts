@@ -96,7 +96,7 @@ function describe(prepared: PreparedTest) {
     main: MAIN,
     preloaded: modulesOf(prepared),
     paths: named,
-    packages: system.packages?.(settings) ?? [],
+    packages: system.packages?.(settings, prepared.workload.name) ?? [],
     commands: argumentsOf(options.client ?? ''),
     recipes,
     usesImage,

@@ -2,7 +2,8 @@ import { expect, test } from 'vitest';
 import { NotApplied, type Runtime } from '../../../../harness/index.ts';
 import predicates from '../../../../workloads/predicates.ts';
 import register from '../../../../workloads/register.ts';
-import { testSessionTokens } from '../../testing/sessions.ts';
+import watch, { type WatchEvent } from '../../../../workloads/watch.ts';
+import { inSession, newSession, testSessionTokens } from '../../testing/sessions.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import { connectTo, type Isolation } from '../connection.ts';
@@ -23,6 +24,28 @@ export function postgresqlConformance(
   testWorkloads(postgresql);
   if (!thorough) return;
   testSessionTokens(postgresql);
+
+  test.each(['pg-logical-replication', 'postgres'])(
+    'a watcher receives each change after its start once, also across a restart, with %s',
+    async (subscriber) => {
+      const client = await postgresql.openClient(watch, 'n1', { subscriber });
+      const session = newSession();
+      const events: WatchEvent[] = [];
+      const receive = (count: number, value?: 'restart') =>
+        until(
+          async () => events.push(...(await client.watch({ ...inSession(session, ''), value }))) >= count,
+        );
+      await client.write(invocation(subscriber, 1));
+      await receive(0);
+      await client.write(invocation(subscriber, 2));
+      await receive(1);
+      await client.delete(invocation(subscriber));
+      await client.write(invocation(subscriber, 3));
+      await receive(3, 'restart');
+      expect(events.map(([, value]) => value)).toEqual([2, null, 3]);
+      expect(await client.watch(inSession(session, ''))).toEqual([]);
+    },
+  );
 
   test('a select returns the matching rows of its table', async () => {
     const client = await postgresql.openClient(predicates, 'n1');

@@ -1,0 +1,216 @@
+/** Clients of the workload `watch`. Each watcher has a logical replication slot of its own, which one of two libraries reads. */
+import {
+  type Client,
+  type ClientBinding,
+  type Connection,
+  NotApplied,
+  parseAddress,
+  type Time,
+} from 'labrys';
+import watch, { type WatchEvent, type WatchOps } from 'labrys/workloads/watch';
+import type { LogicalReplicationService, Pgoutput } from 'pg-logical-replication';
+import {
+  Arrivals,
+  type Batch,
+  type Cursor,
+  PositionGone,
+  subscriberOn,
+  watchClientOn,
+} from '../watch-client.ts';
+import { WRITE_REGISTER } from './clients.ts';
+import { Database } from './database.ts';
+
+const PUBLICATION = 'changes';
+export const CREATE_PUBLICATION = `CREATE PUBLICATION ${PUBLICATION} FOR TABLE registers`;
+
+/** Ends the connection that still uses a slot, if there is one. It returns no row if the slot does not exist. */
+const FREE_SLOT =
+  'SELECT pg_terminate_backend(active_pid, 1000) FROM pg_replication_slots WHERE slot_name = $1';
+/** How long the removal of a slot may take, in ms. */
+const DROP_MS = 2000;
+const ACCOUNT = { user: 'postgres', database: 'postgres' };
+
+/** A slot, and the end of the last transaction that its watcher has processed. */
+interface Position {
+  readonly slot: string;
+  readonly lsn: string;
+}
+
+let slots = 0;
+const newSlotName = (): string => `watcher_${++slots}`;
+
+/** @param hasFailover whether the primary may change. A new primary has none of the slots. */
+export function watchClientOf(options: { readonly hasFailover?: boolean }): ClientBinding {
+  const open = (connection: Connection) =>
+    new Database(connection, { ...options, isolation: 'read committed' });
+  const [resuming, subscribing] = [withLogicalReplication(open), withPostgresJs(open)];
+  return {
+    workload: watch.name,
+    definition: watch,
+    open: (connection) =>
+      (connection.settings.options['subscriber'] === 'postgres' ? subscribing : resuming).open(connection),
+  };
+}
+
+/** Updates are explicit transactions, as in most applications, so that the records of concurrent ones interleave in the log. */
+function keysIn(database: Database): Omit<Client<WatchOps>, 'watch'> {
+  const update = (sql: string, values: readonly unknown[], signal: AbortSignal): Promise<void> =>
+    database.transaction(async (query) => void (await query(sql, values)), signal);
+  return {
+    write: ({ key, value, signal }) => update(WRITE_REGISTER, [key, value], signal),
+    delete: ({ key, signal }) => update('DELETE FROM registers WHERE name = $1', [key], signal),
+    async read({ key, signal }) {
+      const [row] = await database.write('SELECT value FROM registers WHERE name = $1', [key], signal);
+      return (row?.['value'] ?? null) as number | null;
+    },
+  };
+}
+
+/** A slot that cannot be dropped does no harm, except that it keeps the log of a short run. */
+async function dropSlot(database: Database, slot: string): Promise<void> {
+  const signal = AbortSignal.timeout(DROP_MS);
+  await database
+    .write(FREE_SLOT, [slot], signal)
+    .then(() => database.write('SELECT pg_drop_replication_slot($1)', [slot], signal))
+    .catch(() => {});
+}
+
+/** With pg-logical-replication, the watcher confirms what it has processed, and opens a new connection after an error or a restart. */
+const withLogicalReplication = (open: (connection: Connection) => Database): ClientBinding =>
+  watchClientOn<Position>((connection) => {
+    const database = open(connection);
+    /** The slot that this client has read last. Its watcher has ended if a new one begins. */
+    let lastSlot: string | undefined;
+    return {
+      ...keysIn(database),
+      async entries(signal) {
+        if (lastSlot !== undefined) await dropSlot(database, lastSlot);
+        const slot = (lastSlot = newSlotName());
+        const create = "SELECT lsn FROM pg_create_logical_replication_slot($1, 'pgoutput')";
+        const [row] = await database.write(create, [slot], signal);
+        return { events: [], position: { slot, lsn: String(row?.['lsn']) } };
+      },
+      async resume({ slot, lsn }, signal) {
+        lastSlot = slot;
+        const { LogicalReplicationService, PgoutputPlugin } = await import('pg-logical-replication');
+        if ((await database.write(FREE_SLOT, [slot], signal)).length === 0)
+          throw new PositionGone('the primary does not have the slot');
+        const timeoutSeconds = Number(connection.settings.options['status-interval'] ?? 0);
+        const service = new LogicalReplicationService(
+          { ...parseAddress(await database.primaryAddress(signal)), ...ACCOUNT },
+          { acknowledge: { auto: false, timeoutSeconds } },
+        );
+        const plugin = new PgoutputPlugin({ protoVersion: 1, publicationNames: [PUBLICATION] });
+        return new SlotCursor(service, () => service.subscribe(plugin, slot, lsn), connection.time);
+      },
+      close: () => database.close(),
+    };
+  });
+
+/** One replication connection. It returns whole transactions, and confirms them when it does. */
+class SlotCursor implements Cursor<Position> {
+  readonly #service: LogicalReplicationService;
+  readonly #arrivals: Arrivals;
+  /** The events of the transaction that is arriving. */
+  readonly #uncommitted: WatchEvent[] = [];
+  readonly #committed: { readonly events: readonly WatchEvent[]; readonly end: string }[] = [];
+  #isStarted = false;
+  #heartbeats = 0;
+  #failure: Error | undefined;
+
+  /** @param stream starts the replication, and settles when that has ended */
+  constructor(service: LogicalReplicationService, stream: () => Promise<unknown>, time: Time) {
+    this.#service = service;
+    this.#arrivals = new Arrivals(time);
+    const fail = ({ message }: Error): void => this.#note(() => (this.#failure ??= new NotApplied(message)));
+    service.on('error', fail);
+    service.on('start', () => this.#note(() => (this.#isStarted = true)));
+    service.on('heartbeat', () => this.#note(() => this.#heartbeats++));
+    service.on('data', (_: string, message: Pgoutput.Message) => this.#receive(message));
+    stream().then(() => fail(new Error('the server ended the replication')), fail);
+  }
+
+  async next(position: Position, signal: AbortSignal): Promise<Batch<Position>> {
+    const waitUntil = async (isTrue: () => boolean): Promise<void> => {
+      while (!isTrue() && this.#committed.length === 0 && !this.#failure) await this.#arrivals.wait(signal);
+    };
+    await waitUntil(() => this.#isStarted);
+    if (this.#committed.length === 0 && !this.#failure) {
+      await this.#arrivals.wait(signal);
+      // A connection whose server has gone may be silent for good. So an empty answer needs a sign of life.
+      const before = this.#heartbeats;
+      if (this.#committed.length === 0) await this.#service.acknowledge(position.lsn, true);
+      await waitUntil(() => this.#heartbeats > before);
+    }
+    // The answer to a call that was given up is not recorded, so its events must not be confirmed.
+    signal.throwIfAborted();
+    const transactions = this.#committed.splice(0);
+    const lsn = transactions.at(-1)?.end;
+    if (lsn === undefined && this.#failure) throw this.#failure;
+    if (lsn === undefined) return { events: [], position };
+    await this.#service.acknowledge(lsn);
+    return { events: transactions.flatMap(({ events }) => events), position: { ...position, lsn } };
+  }
+
+  close(): void {
+    this.#service.stop().catch(() => {});
+  }
+
+  #receive(message: Pgoutput.Message): void {
+    if (message.tag === 'insert' || message.tag === 'update')
+      this.#uncommitted.push([message.new['name'] as string, message.new['value'] as number]);
+    else if (message.tag === 'delete') this.#uncommitted.push([message.key?.['name'] as string, null]);
+    else if (message.tag === 'commit') {
+      const transaction = { events: this.#uncommitted.splice(0), end: message.commitEndLsn as string };
+      this.#note(() => this.#committed.push(transaction));
+    }
+  }
+
+  #note(change: () => unknown): void {
+    change();
+    this.#arrivals.notify();
+  }
+}
+
+/** Postgres.js creates the slot, confirms transactions, finds the primary and reconnects by itself. */
+const withPostgresJs = (open: (connection: Connection) => Database): ClientBinding =>
+  subscriberOn((connection) => {
+    const database = open(connection);
+    return {
+      ...keysIn(database),
+      async subscribe(receive) {
+        const { default: postgres } = await import('postgres');
+        const slot = newSlotName();
+        const hosts = connection.nodes.map((node) => node.address('sql')).join();
+        const sql = postgres(`postgres://${hosts}`, {
+          ...ACCOUNT,
+          target_session_attrs: 'primary',
+          connect_timeout: 2,
+          // The server frees the slot of a lost connection after this time, in ms.
+          connection: { wal_sender_timeout: 5000 },
+          publications: PUBLICATION,
+          slot,
+        });
+        const end = async (): Promise<void> => {
+          await sql.end({ timeout: 0 });
+          const other = open(connection);
+          await dropSlot(other, slot);
+          other.close();
+        };
+        // Delivery is at least once. Each transaction has one change, so its position identifies that.
+        const delivered = new Set<unknown>();
+        const onChange: Parameters<typeof sql.subscribe>[1] = (row, { command, lsn }) => {
+          if (delivered.has(lsn)) return;
+          delivered.add(lsn);
+          receive([row?.['name'] as string, command === 'delete' ? null : (row?.['value'] as number)]);
+        };
+        const ignore = (): void => {};
+        await sql.subscribe('*:registers', onChange, ignore, ignore).catch((cause: Error) => {
+          end().catch(ignore);
+          throw new NotApplied(cause.message, { cause });
+        });
+        return end;
+      },
+      close: () => database.close(),
+    };
+  });
