@@ -73,6 +73,10 @@ const watch: Workload<WatchOps, WatchOptions> = {
 
 export default watch;
 
+const WATCH = { f: 'watch', value: undefined } as const;
+/** After it, the process begins a new watcher. */
+const LAST_WATCH = { ...WATCH, afterwards: 'end' } as const;
+
 /** Of the updates of every other key. The rest is never deleted, so that an absent one is always wrong. */
 const DELETES = 0.3;
 /** The number of updates before the first watcher ends. */
@@ -144,7 +148,7 @@ class Changes implements OperationGenerator<WatchOps> {
     if (stall === 'ends' || random.fraction() < RESTARTS) return { f: 'watch', value: 'restart' };
     if (lull === undefined || process % 2 === 0 || lull.replaced.has(process)) return this.#watch(process);
     lull.replaced.add(process);
-    return { f: 'watch', afterwards: 'end' };
+    return LAST_WATCH;
   }
 
   /** The lull that this turn falls into, if there is one. */
@@ -183,9 +187,9 @@ class Changes implements OperationGenerator<WatchOps> {
   }
 
   #watch(process: number): Invocation<WatchOps> {
-    if (process % 2 === 0 || this.#updates < this.#nextEnd) return { f: 'watch' };
+    if (process % 2 === 0 || this.#updates < this.#nextEnd) return WATCH;
     this.#nextEnd = 1.1 * this.#updates + FIRST_END;
-    return { f: 'watch', afterwards: 'end' };
+    return LAST_WATCH;
   }
 }
 
@@ -235,7 +239,7 @@ class CatchUp implements OperationGenerator<WatchOps> {
     if (!own.isBehind && time - own.askedAt < PAUSE) return 'wait';
     own.askedAt = time;
     if (isOver) own.last.calls++;
-    return isRenewed && !isOver ? { f: 'watch', afterwards: 'end' } : { f: 'watch' };
+    return isRenewed && !isOver ? LAST_WATCH : WATCH;
   }
 
   observe(event: Observation<WatchOps>): void {
