@@ -1,4 +1,5 @@
 import type { Node } from '../runtime.ts';
+import { parseSocketTable } from '../support/socket-table.ts';
 import type { System } from '../system.ts';
 
 /** Why a node has refused a connection. */
@@ -7,9 +8,6 @@ interface Refusal {
   /** Whether the advice says which settings to correct. */
   readonly namesSettings: boolean;
 }
-
-/** The state LISTEN in /proc/net/tcp. */
-const LISTEN = '0A';
 
 /**
  * If the connection was refused, or the service of a compose file has not opened its port: where the node listens instead, because a wrong port and a server that listens on localhost
@@ -71,23 +69,11 @@ const DOCKER_DNS = '127.0.0.11:';
 
 /** The addresses at which a node listens, from its /proc/net/tcp and tcp6: `127.0.0.1:8080`, or `*:8080` for all. */
 export function listeningAddresses(table: string): readonly string[] {
-  const addresses = [...table.matchAll(/^ *\d+: ([\dA-F]+):([\dA-F]{4}) [\dA-F]+:[\dA-F]{4} (..) /gm)]
-    .filter(([, , , state]) => state === LISTEN)
-    .map(([, host = '', port = '']) => `${hostOf(host)}:${parseInt(port, 16)}`)
+  const shown = (host: string): string =>
+    host === '0.0.0.0' || host === '::' ? '*' : host.includes(':') ? `[${host}]` : host;
+  const addresses = parseSocketTable(table)
+    .filter(({ isListening }) => isListening)
+    .map(({ host, port }) => `${shown(host)}:${port}`)
     .filter((address) => !address.startsWith(DOCKER_DNS));
   return [...new Set(addresses)].toSorted();
-}
-
-/** Each group of eight digits is a number in the order of the processor, which is little-endian. */
-function hostOf(hex: string): string {
-  if (/^0+$/.test(hex)) return '*';
-  const bytes = hex.match(/.{8}/g)?.flatMap((word) => [...Buffer.from(word, 'hex')].toReversed()) ?? [];
-  const isMapped = hex.startsWith(`${'0'.repeat(16)}FFFF0000`);
-  if (bytes.length === 4 || isMapped) return bytes.slice(-4).join('.');
-  // A URL has the short form, [::1].
-  return new URL(
-    `http://[${Buffer.from(bytes)
-      .toString('hex')
-      .replace(/.{4}(?=.)/g, '$&:')}]`,
-  ).hostname;
 }

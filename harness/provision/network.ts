@@ -10,6 +10,9 @@ import {
   type ShapedLink,
 } from '../runtime.ts';
 import type { Machine } from './machine.ts';
+import { nameOf } from '../quorum.ts';
+import { parseSocketTable, type TcpSocket } from '../support/socket-table.ts';
+import { decode } from './processes.ts';
 
 /** A probe sends at least this many datagrams of 64 bytes, 25 ms apart. */
 const PROBE = { count: 4, intervalMs: 25, bytes: 64 };
@@ -19,6 +22,8 @@ const SLACK_MS = 100;
 const LAST_DATA_MS = 1000;
 /** How many times to read an agent's clock. The fastest reading is the most accurate. */
 const READINGS = 8;
+/** Listing the sockets of all nodes can take a second. Once that finds no new link, it is repeated only after this time. */
+const RESCAN_MS = 20_000;
 
 /**
  * A node's end of its links, or the clients'. The agent on its machine has entered its network namespace under its
@@ -50,6 +55,18 @@ export function endOf(nodes: readonly NodeEnd[], name: string, other: string): E
   return name === CLIENTS ? node.clients : node;
 }
 
+type WithSockets = Pick<Endpoint, 'addresses'> & { readonly sockets: readonly TcpSocket[] };
+
+/** Whether one end has or recently had a connection to a port at which the other listens. The probes' ports are closed between probes. */
+function hasCalled(caller: WithSockets, callee: WithSockets): boolean {
+  const open = new Set(callee.sockets.filter(({ isListening }) => isListening).map(({ port }) => port));
+  // The kernel remembers a closed connection only at the end that has closed it first.
+  return (
+    caller.sockets.some((one) => open.has(one.remotePort) && callee.addresses.includes(one.remoteHost)) ||
+    callee.sockets.some((one) => open.has(one.port) && caller.addresses.includes(one.remoteHost))
+  );
+}
+
 /**
  * The links between places. To probe one, the agent at one end sends, and the one at the other end reports what has arrived,
  * see probes.pl.
@@ -60,6 +77,9 @@ export class PlacedNetwork implements Required<Network>, AsyncDisposable {
   readonly #nodes: readonly NodeEnd[];
   readonly #shapers: ReadonlyMap<Endpoint['machine'], ShapedLinks>;
   readonly #id = Math.floor(Math.random() * 1e9);
+  /** The names of the links on which {@link connections} has seen a connection. */
+  readonly #calls = new Set<string>();
+  #nextScanAt = 0;
   #trains = 0;
   #shaped: readonly ShapedLink[] = [];
 
@@ -119,17 +139,11 @@ export class PlacedNetwork implements Required<Network>, AsyncDisposable {
   }
 
   async connections(): Promise<readonly Link[]> {
-    const tables = await Promise.all(
-      this.#nodes.map(({ name, machine }) => machine.agent.request('peers', name)),
-    );
-    // The kernel remembers a closed connection only at the end that has closed it first, so both ends are asked.
-    const knows = (at: number, direction: 'in' | 'out', { addresses }: NodeEnd): boolean =>
-      addresses.some((address) => tables[at]?.includes(`${direction}=${address}`));
-    return this.#nodes.flatMap((from, i) =>
-      this.#nodes.flatMap((to, j) =>
-        i !== j && (knows(i, 'out', to) || knows(j, 'in', from)) ? [{ from: from.name, to: to.name }] : [],
-      ),
-    );
+    if (performance.now() >= this.#nextScanAt) await this.#scanSockets();
+    const names = this.#nodes.map(({ name }) => name);
+    return names
+      .flatMap((from) => names.map((to) => ({ from, to })))
+      .filter((link) => this.#calls.has(nameOf(link)));
   }
 
   async countLostReplies(links: readonly Link[]): Promise<number> {
@@ -142,6 +156,21 @@ export class PlacedNetwork implements Required<Network>, AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.all([...this.#shapers.values()].map((shaper) => shaper[Symbol.asyncDispose]()));
+  }
+
+  /** Adds to {@link #calls}. It removes none, because a fault may have closed all connections of a link that is in use. */
+  async #scanSockets(): Promise<void> {
+    const ends = await Promise.all(
+      this.#nodes.map(async (node) => {
+        const [table = ''] = await node.machine.agent.request('socket-table', node.name);
+        return { ...node, sockets: parseSocketTable(decode(table).toString()) };
+      }),
+    );
+    const known = this.#calls.size;
+    for (const from of ends)
+      for (const to of ends)
+        if (from !== to && hasCalled(from, to)) this.#calls.add(nameOf({ from: from.name, to: to.name }));
+    if (known > 0 && this.#calls.size === known) this.#nextScanAt = performance.now() + RESCAN_MS;
   }
 
   /** Returns the times of sending, and for each datagram that has arrived its index and the times of arrival. */

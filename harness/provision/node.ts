@@ -16,7 +16,7 @@ import type { Log } from './docker/engine/progress.ts';
 import { outputOf } from './machine.ts';
 import { lastLinesIn } from './output.ts';
 import { inContainer, type Place } from './place.ts';
-import { encode, poll, processesOf, type RunningContainer } from './processes.ts';
+import { encode, poll, processesOf, readFileOf, type RunningContainer } from './processes.ts';
 
 /** How long after its end a node's last output may arrive. */
 const OUTPUT_TIMEOUT_MS = 200;
@@ -95,15 +95,9 @@ abstract class AnyNode<Request extends NodeRequest = NodeRequest> {
   async sockets(): ReturnType<NonNullable<Node['sockets']>> {
     const [pid] = await this.pids();
     if (pid === undefined) return undefined;
-    const read = (name: string) => this.readFile('self', `/proc/${pid}/net/${name}`);
+    const read = (name: string) => readFileOf(this.agent, 'self', `/proc/${pid}/net/${name}`);
     const table = (await read('tcp')) + (await read('tcp6'));
     return { table, ports: Object.values(this.request.ports) };
-  }
-
-  /** A file in the root folder of a process. `self` is the agent. */
-  protected async readFile(pid: number | 'self', path: string): Promise<string> {
-    const [hex = ''] = await this.agent.request('read-file', pid, encode(path));
-    return Buffer.from(hex.slice(1), 'hex').toString();
   }
 
   protected readonly pids = async (): Promise<readonly number[]> => [
@@ -353,7 +347,7 @@ export class PlacedNode extends AnyNode<PlacedNodeRequest> implements Node {
 
   /** Empty if there is no such file. */
   #read(path: string): Promise<string> {
-    return this.readFile(this.place.container.pid, path);
+    return readFileOf(this.agent, this.place.container.pid, path);
   }
 
   async #start(command: readonly string[]): Promise<void> {

@@ -53,6 +53,15 @@ export async function processesOf(
 /** An argument of the agent's commands that may contain any character. */
 export const encode = (value: string): string => `x${Buffer.from(value).toString('hex')}`;
 
+/** The opposite of {@link encode}, for the responses of the agent. */
+export const decode = (word: string): Buffer => Buffer.from(word.slice(1), 'hex');
+
+/** Reads a text file in the root folder of a process. `self` is the agent. */
+export async function readFileOf(agent: Agent, pid: number | 'self', path: string): Promise<string> {
+  const [content = ''] = await agent.request('read-file', pid, encode(path));
+  return decode(content).toString();
+}
+
 /** Repeat `check` until its result is truthy, for at most `ms`. Returns its last result. */
 export async function poll<T>(check: () => Promise<T>, ms = 10_000, intervalMs = 2): Promise<T> {
   const end = performance.now() + ms;

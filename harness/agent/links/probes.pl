@@ -12,8 +12,7 @@
 #   listen NAME                   -> ok PORT: the kernel accepts one connection there, and keeps its data
 #   connect NAME ADDRESS PORT MS  keep a connection busy for MS -> ok held|reset
 #   accept NAME PORT WAIT_MS      stop listening -> ok held|silent: whether data has arrived
-#   peers NAME                    -> ok (in=ADDRESS|out=ADDRESS)...: the hosts that have opened a TCP connection to NAME, and those
-#                                 to which NAME has opened one
+#   socket-table NAME             -> ok TABLE: the content of /proc/net/tcp and tcp6 there, as an x and hexadecimal digits
 #
 # A command that takes time returns a task. The event loop calls its `poll` when the task is due; `poll` returns the response
 # once it is complete. No task blocks, so probes run concurrently and never delay a cut.
@@ -25,7 +24,7 @@ use Socket;
 our (%namespaces, %tasks);
 my %expected;    # label -> { label, namespace, corrupted: a count, times: index -> [arrival time, ...] }
 my %listening;   # "NAMESPACE PORT" -> socket
-use constant { POLL_S => 0.005, SIOCGIFADDR => 0x8915, TCP => 6, NODELAY => 1, LISTENING => '0A' };
+use constant { POLL_S => 0.005, SIOCGIFADDR => 0x8915, TCP => 6, NODELAY => 1 };
 
 sub poll_tasks {
     receive();
@@ -178,21 +177,10 @@ sub accept_connection {
     });
 }
 
-sub peers {
+sub socket_table {
     my ($name) = @_;
     my @files = in_namespace($name, sub { [map { my $file; open($file, '<', "/proc/self/net/$_") ? $file : () } qw(tcp tcp6)] })->@*;
-    # Each socket is its local port, its remote address and its state.
-    my @sockets = map { /^\s*\d+: \w+:(\w+) (\w+):\w+ (\w+) / ? [$1, $2, $3] : () } map { readline $_ } @files;
-    my %is_open = map { $_->[0] => 1 } grep { $_->[2] eq LISTENING } @sockets;
-    my %peers = map { ($is_open{ $_->[0] } ? 'in' : 'out') . '=' . address_of($_->[1]) => 1 } grep { $_->[2] ne LISTENING } @sockets;
-    return sort keys %peers;
-}
-
-# The kernel prints an address as groups of eight hexadecimal digits, each a number in the processor's byte order.
-sub address_of {
-    my $bytes = pack 'L*', map { hex } unpack '(a8)*', $_[0];
-    $bytes =~ s/^\0{10}\xff\xff(?=....\z)//s;
-    return Socket::inet_ntop(length $bytes == 4 ? AF_INET : AF_INET6, $bytes);
+    return 'x' . unpack 'H*', join '', map { readline $_ } @files;
 }
 
 sub tcp_socket {
@@ -203,5 +191,5 @@ sub tcp_socket {
 return {
     'device-addresses' => \&device_addresses, 'source-address' => \&source_address,
     expect => \&expect, send => \&send_datagrams, received => \&received,
-    listen => \&listen_for_connection, connect => \&connect_and_send, accept => \&accept_connection, peers => \&peers,
+    listen => \&listen_for_connection, connect => \&connect_and_send, accept => \&accept_connection, 'socket-table' => \&socket_table,
 };

@@ -10,7 +10,7 @@ import type { Blueprint, NodeDisk } from '../../../runtime.ts';
 import { eachOf } from '../../cluster.ts';
 import { diskDataIn, mountDisk } from '../../disk.ts';
 import type { Machine } from '../../machine.ts';
-import { encode } from '../../processes.ts';
+import { encode, readFileOf } from '../../processes.ts';
 import { imageVolumes } from './image-volumes.ts';
 import { escaped, type Model, type Mount, type Service } from './model.ts';
 import { emptyCopies, type Copies } from './mounts.ts';
@@ -61,23 +61,25 @@ export async function mountDisks(
   const container = { id: '', pid: await processBesideEngine(request), started: 0 };
   const [mounts, data] = await eachOf(volumeNames(copy.name), (name) => docker.getVolume(name).inspect());
   const makeFolder = (path: string) => machine.agent.request('make-folder', container.pid, encode(path));
+  const emptyFolders = emptyCopies(request.copies);
   const disks = await eachOf(nodes, async (name) => {
     const folders = { hold: `${mounts?.Mountpoint}/${name}`, data: `${data?.Mountpoint}/${name}` };
     await eachOf(Object.values(folders), makeFolder);
     const disk = await mountDisk({ name, machine, container, folders }, resources);
-    const volumes = (await dataMounts(request, name)).map((mount, i) => ({
+    const volumes = (await dataMounts(request, name, emptyFolders)).map((mount, i) => ({
       mount: { ...mount, type: 'volume', source: `${name}-labrys-disk-${i}` },
       folder: `${diskDataIn(folders)}/${i}`,
     }));
     await eachOf(volumes, ({ folder }) => makeFolder(folder));
     const targets = volumes.map(({ mount }) => mount.target).join(', ');
-    log({
-      progress: targets
-        ? `faults of the disk affect ${targets} in ${name}`
-        : `${name} has no volume of its own, so it loses no data in a power failure`,
-    });
+    if (targets) log({ progress: `faults of the disk affect ${targets} in ${name}` });
     return { name, disk, volumes };
   });
+  const unaffected = disks.filter(({ volumes }) => volumes.length === 0).map(({ name }) => name);
+  if (unaffected.length > 0)
+    log({
+      progress: `nodes without a volume of their own lose no data in a power failure: ${unaffected.join(', ')}`,
+    });
   const definitions = disks
     .flatMap(({ volumes }) => volumes)
     .map(({ mount, folder }) => [
@@ -100,15 +102,19 @@ export async function mountDisks(
 /** A process in the mount namespace in which the engine looks for volumes: the one that has started the agent's container. */
 async function processBesideEngine({ docker, machine, agent }: DisksRequest): Promise<number> {
   const { State } = await docker.getContainer(agent).inspect();
-  const [hex = ''] = await machine.agent.request('read-file', 'self', encode(`/proc/${State.Pid}/status`));
-  return Number(/^PPid:\s*(\d+)/m.exec(Buffer.from(hex.slice(1), 'hex').toString())?.[1]);
+  const status = await readFileOf(machine.agent, 'self', `/proc/${State.Pid}/status`);
+  return Number(/^PPid:\s*(\d+)/m.exec(status)?.[1]);
 }
 
 /**
  * The mounts in which a node keeps its data: its writable volumes, including those that its image declares, and bind mounts of folders
  * that are empty at first. A volume that other containers use as well is left out, because it must outlive a failure of this node.
  */
-async function dataMounts({ docker, copy, copies }: DisksRequest, name: string): Promise<readonly Mount[]> {
+async function dataMounts(
+  { docker, copy }: DisksRequest,
+  name: string,
+  emptyFolders: readonly string[],
+): Promise<readonly Mount[]> {
   const own = copy.services[name] as Service;
   const { volumes = [] } = own;
   const others = Object.entries(copy.services).flatMap(([other, service]) =>
@@ -127,7 +133,7 @@ async function dataMounts({ docker, copy, copies }: DisksRequest, name: string):
         if (mount.type === 'volume') return [mount];
         // Unlike a volume, a bind mount hides the files that the image has there.
         const empty = { type: 'volume', target: mount.target, volume: { nocopy: true } };
-        return emptyCopies(copies).includes(mount.source ?? '') ? [empty] : [];
+        return emptyFolders.includes(mount.source ?? '') ? [empty] : [];
       }),
     ...(await imageVolumes(docker, own)),
   ];
