@@ -9,6 +9,7 @@ import {
   type Recipe,
   type Runtime,
 } from '../runtime.ts';
+import { poll } from './processes.ts';
 import { registerRun } from './run-registry.ts';
 
 /** A capability that not every machine has. */
@@ -28,7 +29,9 @@ const trials: Readonly<Partial<Record<Capability, Trial>>> = {
       const arrived: boolean[] = [];
       for (const cuts of [[], [toNode], []]) {
         await network.setCuts(cuts);
-        arrived.push(...(await network.probe([toNode])));
+        const arrives = async (): Promise<boolean> => (await network.probe([toNode]))[0] === true;
+        // On a busy machine a probe may be late, and a swarm would then leave out all partitions.
+        arrived.push(await (cuts.length > 0 ? arrives() : poll(arrives)));
       }
       if (arrived.join() !== 'true,false,true') throw new Error(`probes returned ${arrived.join()}`);
       return 'a link was cut and healed, and probes confirmed both';
@@ -139,12 +142,19 @@ export function reasonsFrom(
   tryOut: (capability: Capability) => Promise<readonly Diagnosis[]>,
   uncertain: readonly string[] = Object.keys(trials),
 ): Runtime['whyUnavailable'] {
-  return async (capability) => {
+  const reasonFor = async (capability: Capability): Promise<string | undefined> => {
     // If no node can be started at all, the run itself says why.
     const found = uncertain.includes(capability) ? await tryOut(capability).catch(() => []) : [];
     const reasons = found
       .filter((one) => one.capability === capability && !one.works)
       .map(({ what, detail, hint }) => `${what}: ${detail}${hint === undefined ? '' : `. ${hint}`}`);
     return reasons.join(' ') || undefined;
+  };
+  // A trial starts a node, which takes seconds.
+  const known = new Map<Capability, Promise<string | undefined>>();
+  return (capability) => {
+    const reason = known.get(capability) ?? reasonFor(capability);
+    known.set(capability, reason);
+    return reason;
   };
 }
