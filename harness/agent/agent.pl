@@ -68,7 +68,8 @@ sub serve {
         vec($ready, fileno($_), 1) = 1 for *STDIN, map { sockets($_) } defined &poll_tasks ? values %namespaces : ();
         my ($next) = sort { $a <=> $b } (map { $_->{due} } values %tasks), $lease ? $last_input + $lease : ();
         my $wait = defined $next ? $next - now() : undef;
-        select($ready, undef, undef, defined $wait && $wait < 0 ? 0 : $wait);
+        # A signal may interrupt it, see assertions.pl.
+        next if select($ready, undef, undef, defined $wait && $wait < 0 ? 0 : $wait) < 0 && $!{EINTR};
         poll_tasks() if defined &poll_tasks;
         if (!vec($ready, fileno(STDIN), 1)) { exit 0 if $lease && now() - $last_input > $lease; next }
         sysread(STDIN, $unread, 65536, length $unread) or exit 0;

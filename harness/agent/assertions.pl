@@ -1,24 +1,37 @@
 # Collects the files to which programs write their assertions. Part of the agent.
 #
-#   watch-assertions PID PATH     create the folder PATH in PID's root folder, writable for all -> ok NUMBER of the folder
+#   watch-assertions PID PATH NAME
+#                                 create the folder PATH in PID's root folder, writable for all -> ok NUMBER of the folder.
+#                                 NAME is the file in it that SDKs truncate.
 #   take-assertions ALL           -> ok (FOLDER FILE CONTENT)...: what has been written to the files `*.json` and `*.jsonl` of
 #                                 these folders since the last call. Unless ALL is 1, files that have long been idle are
 #                                 looked at only now and then.
 #
 # PATH and CONTENT are hexadecimal, and start with an x.
 #
-# Most SDKs truncate their file when a process starts. So each file is moved aside as soon as it is seen. The process that has it
-# open goes on writing to it there, and the next process creates a new one.
+# Most SDKs truncate their file when a process starts, so each process needs a file of its own. The agent keeps an empty file NAME, and
+# holds a lease on it, see fcntl(2). A process that opens it for writing is blocked, and the agent gets SIGIO. It gives that file another
+# name, puts a new one in its place, and lets the process go on. Without leases, a file is moved aside when it is first seen.
 #
 # The programs may replace anything in the folder. So folders are used through open handles, and links are not followed.
 package Assertions;
 use strict;
 use warnings;
-use Fcntl qw(O_RDONLY O_NOFOLLOW O_NONBLOCK);
+use Fcntl qw(O_RDONLY O_CREAT O_EXCL O_NOFOLLOW O_NONBLOCK F_RDLCK F_UNLCK);
+use POSIX ();
 use constant { MOST_BYTES => 1 << 18, IDLE_ROUNDS => 50, ROUNDS_BETWEEN_LOOKS => 10 };
+use constant { SET_LEASE => 1024, GET_LEASE => 1025 };
+# A program that opens the file for each line appends to it, and should not be slowed down.
+use constant MOST_LEASES => 2000;
+# How often to wait for a millisecond until processes have stopped.
+use constant MOST_WAITS => 200;
 
-my @folders;    # { incoming, seen, files => [{ offset, active }] }
+my @folders;    # { incoming, seen, name, lease, leases, files => [{ offset, active }] }
 my $round = 0;
+
+my $on_lease_break = POSIX::SigAction->new(\&replace_opened_files, POSIX::SigSet->new, POSIX::SA_RESTART());
+$on_lease_break->safe(1);
+POSIX::sigaction(POSIX::SIGPOLL(), $on_lease_break);
 
 sub path_of { '/proc/self/fd/' . fileno($_[0]) }
 
@@ -33,8 +46,50 @@ sub open_folder {
 sub watch {
     my ($pid, $path) = ($_[0], pack 'H*', substr $_[1], 1);
     my $incoming = open_folder("/proc/$pid/root$path", 0777);
-    push @folders, { incoming => $incoming, seen => open_folder(path_of($incoming) . '/seen', 0777), files => [] };
+    my $seen = open_folder(path_of($incoming) . '/seen', 0777);
+    push @folders, { incoming => $incoming, seen => $seen, name => $_[2], leases => 0, files => [] };
+    lease_new_file($folders[-1]);
     return $#folders;
+}
+
+# Replaces the file NAME by an empty one in one step, with a lease if the file system has leases.
+sub lease_new_file {
+    my ($folder) = @_;
+    my $incoming = path_of($folder->{incoming});
+    sysopen(my $file, "$incoming/next", O_RDONLY | O_CREAT | O_EXCL) or return;
+    chmod 0666, $file;
+    $folder->{lease} = $file if $folder->{leases}++ < MOST_LEASES && fcntl($file, SET_LEASE, F_RDLCK);
+    rename "$incoming/next", "$incoming/$folder->{name}";
+}
+
+sub replace_opened_files {
+    local ($!, $_);
+    for my $folder (grep { $_->{lease} && fcntl($_->{lease}, GET_LEASE, 0) == F_UNLCK } @folders) {
+        my ($opened, $incoming) = (delete $folder->{lease}, path_of($folder->{incoming}));
+        lease_new_file($folder) if link "$incoming/$folder->{name}", sprintf('%s/opened-%04d.jsonl', $incoming, $folder->{leases});
+        my (undef, @others) = blocked_by_lease((stat $opened)[1]);
+        # Processes that have opened it at the same moment would overwrite each other's lines. After a stop, the kernel begins their
+        # system calls again, and they find the new file.
+        kill 'STOP', @others;
+        for (1 .. MOST_WAITS) { last unless grep { is_moving($_) } @others; select(undef, undef, undef, 0.001) }
+        kill 'CONT', @others;
+        fcntl($opened, SET_LEASE, F_UNLCK);
+    }
+}
+
+# Whether a process has a thread that has neither stopped nor ended.
+sub is_moving {
+    my ($pid) = @_;
+    return grep { my $file; open($file, '<', $_) && (<$file> // '') =~ /.*\) [RSD] /s } glob "/proc/$pid/task/*/stat";
+}
+
+# The processes that wait for the agent's lease on a file. See proc_locks(5).
+sub blocked_by_lease {
+    my ($inode) = @_;
+    open(my $file, '<', '/proc/locks') or return;
+    my $locks = join '', <$file>;
+    my ($number) = $locks =~ /^(\d+): LEASE +\w+ +\w+ +$$ \w+:\w+:$inode /m or return;
+    return $locks =~ /^$number: +-> LEASE +BREAKER +\w+ +([1-9]\d*) /mg;
 }
 
 sub take {
@@ -46,6 +101,7 @@ sub take {
         my $files = $folders[$number]{files};
         opendir(my $names, $incoming) or next;
         for my $name (sort grep { /\.jsonl?\z/ } readdir $names) {
+            next if $name eq $folders[$number]{name} && $folders[$number]{lease} && -z "$incoming/$name";
             push @$files, { offset => 0, active => $round } if rename "$incoming/$name", "$seen/" . @$files;
         }
         for my $i (0 .. $#$files) {

@@ -1,7 +1,7 @@
 import { StringDecoder } from 'node:string_decoder';
 import type { Agent } from '../agent/agent.ts';
 import type { AssertionLine, AssertionOutput } from '../runtime.ts';
-import { encode } from './processes.ts';
+import { decode, encode } from './processes.ts';
 
 /** How often the agents are asked until a program has written something, and from then on. */
 const POLL_MS = { idle: 100, active: 20 };
@@ -10,11 +10,11 @@ const MAX_LAST_READS = 100;
 /** A longer line is passed on in pieces, which cannot be read. */
 const MAX_LINE = 1 << 22;
 
+/** The file to which the SDKs of a node write. */
+const SDK_FILE = 'sdk-local.jsonl';
+
 /** The variables that tell a program to write its assertions into this folder, see assertions.pl. */
-export const assertionVariables = (
-  folder: string,
-  file = 'sdk-local.jsonl',
-): Readonly<Record<string, string>> => ({
+export const assertionVariables = (folder: string, file = SDK_FILE): Readonly<Record<string, string>> => ({
   ANTITHESIS_OUTPUT_DIR: folder,
   ANTITHESIS_SDK_LOCAL_OUTPUT: `${folder}/${file}`,
 });
@@ -37,7 +37,7 @@ export class AssertionFiles implements AssertionOutput, Disposable {
 
   /** Creates a folder in the root folder of a process, and reads what is written there as the output of `source`. */
   async add(source: string, agent: Agent, pid: number | 'self', path: string): Promise<void> {
-    const [number = ''] = await agent.request('watch-assertions', pid, encode(path));
+    const [number = ''] = await agent.request('watch-assertions', pid, encode(path), SDK_FILE);
     const folders = this.#folders.get(agent) ?? new Map<string, Folder>();
     this.#folders.set(agent, folders.set(number, { source, files: new Map() }));
     if (this.#timer === undefined) this.#schedule();
@@ -80,7 +80,7 @@ export class AssertionFiles implements AssertionOutput, Disposable {
       const words = await agent.request('take-assertions', Number(isAll)).catch(() => []);
       for (let i = 0; i + 2 < words.length; i += 3) {
         const [folder, file, content] = words.slice(i, i + 3) as [string, string, string];
-        this.#add(folders.get(folder) as Folder, file, Buffer.from(content.slice(1), 'hex'));
+        this.#add(folders.get(folder) as Folder, file, decode(content));
       }
       return words.length > 0;
     });
