@@ -33,6 +33,11 @@ if mkdir /tmp/started; then echo '${assertion('the first start works', false)}' 
 echo '{"antithesis_setup":{"status":"complete"}}' >> "$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"
 exec sleep infinity`;
 
+/** Its request may fail. */
+const DRIVER = `#!/bin/bash
+(exec 3<> /dev/tcp/web/8080; printf 'GET /charges/none HTTP/1.0\\r\\n\\r\\n' >&3; timeout 2 cat <&3)
+echo '${assertion('each execution counts', true)}' > "$ANTITHESIS_SDK_LOCAL_OUTPUT"`;
+
 /** It passes an assertion to the library as an SDK does, by loading the library and calling its function. */
 const USES_LIBRARY = `#!/usr/bin/env python3
 import ctypes
@@ -73,7 +78,7 @@ describe.skipIf(missing)(unless(missing, 'an application in a compose file'), { 
     expect(withoutCode).toBeUndefined();
   });
 
-  test('a test template in a container runs without an option, and no assertion is lost', async () => {
+  test('a test template in a container runs without an option, is the end of the clients’ links, and loses no assertion', async () => {
     using folder = scratch();
     const services = {
       server: {
@@ -83,10 +88,11 @@ describe.skipIf(missing)(unless(missing, 'an application in a compose file'), { 
         user: '1000',
         volumes: ['./server.sh:/server.sh:ro'],
       },
+      web: { build: SHOP, command: 'payments', expose: [8080] },
       client: {
         build: SHOP,
         entrypoint: 'sleep infinity',
-        depends_on: ['server'],
+        depends_on: ['server', 'web'],
         volumes: ['./main:/opt/antithesis/test/v1/main:ro'],
       },
     };
@@ -94,7 +100,7 @@ describe.skipIf(missing)(unless(missing, 'an application in a compose file'), { 
       'compose.yml': JSON.stringify({ services }),
       'server.sh': SERVER,
       'main/first_prepare': '#!/bin/sh\nmkdir /tmp/keys',
-      'main/parallel_driver_load': `#!/bin/sh\necho '${assertion('each execution counts', true)}' > "$ANTITHESIS_SDK_LOCAL_OUTPUT"`,
+      'main/parallel_driver_load': DRIVER,
       'main/finally_library': USES_LIBRARY,
       'main/finally_prepared': '#!/bin/sh\ntest -d /tmp/keys',
       'main/eventually_no_interpreter': '#!/no/such/shell\n',
@@ -104,7 +110,10 @@ describe.skipIf(missing)(unless(missing, 'an application in a compose file'), { 
       mkdirSync(dirname(join(folder.path, path)), { recursive: true });
       writeFileSync(join(folder.path, path), text, { mode: 0o755 });
     }
-    const result = await resultOf([join(folder.path, 'compose.yml'), '--time', '3s']);
+    const faults = ['--nemesis', 'lost-reply:clients..web', '--time', '3s'];
+    const result = await resultOf([join(folder.path, 'compose.yml'), ...faults]);
+    // The fault is skipped unless a reply to a driver is lost.
+    expect(result.metrics.faultsConfirmed).toBeGreaterThan(0);
     expect(result.sentence).toMatch(/^“the first start works” failed in server/);
     const found = new Map(result.properties?.map((property) => [property.name, property]));
     expect(Object.fromEntries([...found].map(([name, { outcome }]) => [name, outcome]))).toEqual({

@@ -3,7 +3,13 @@ import { existsSync } from 'node:fs';
 import { connect } from 'node:net';
 import { UsageError } from '../../errors.ts';
 import { linkIn } from '../../fault.ts';
-import { nodesOf, readModel, type Model, type Service } from '../../provision/docker/compose/model.ts';
+import {
+  hasOwnAddress,
+  nodesOf,
+  readModel,
+  type Model,
+  type Service,
+} from '../../provision/docker/compose/model.ts';
 import { requireSeparable } from '../../provision/docker/compose/private-copy.ts';
 import type { Project } from '../../provision/docker/compose/project.ts';
 import type { Node } from '../../runtime.ts';
@@ -145,6 +151,9 @@ export async function withCompose(
             await system.ready(node, context);
           },
         };
+  const bystanders = [...new Set([...(isApplication ? servers : []), ...linked])].filter(
+    (name) => !services.includes(name),
+  );
   const [first = ''] = clients;
   const account = included?.account?.(settingsOf(model, model.services[first] as Service));
   return {
@@ -178,8 +187,10 @@ export async function withCompose(
       file,
       model,
       nodes: services,
-      bystanders: [...new Set([...(isApplication ? servers : []), ...linked])].filter(
-        (name) => !services.includes(name),
+      bystanders,
+      callers: withCommands.filter(
+        (name) =>
+          ![...services, ...bystanders].includes(name) && hasOwnAddress(model.services[name] as Service),
       ),
       readySeconds,
       portsOf: (name) =>

@@ -63,6 +63,8 @@ export interface Project {
   readonly nodes: readonly string[];
   /** The services that are no nodes, but whose links can have faults. */
   readonly bystanders: readonly string[];
+  /** The services that are no nodes, and in which the test's commands run. If there are any, they are the clients' end of all links. */
+  readonly callers: readonly string[];
   /** The ports of a node that may differ from the system's. */
   readonly portsOf: (node: string) => Place['ports'];
   /** The services that are expected to end by themselves. */
@@ -97,7 +99,7 @@ const findEngine = (): Promise<Engine> =>
 type Run = (model: Model, words: readonly string[], signal?: AbortSignal) => Promise<string>;
 
 async function findPlaces(
-  { file, model, nodes, bystanders, portsOf, jobs, upgrade, readySeconds }: Project,
+  { file, model, nodes, bystanders, callers, portsOf, jobs, upgrade, readySeconds }: Project,
   ...[blueprint, resources, signal, assertions]: Parameters<FindPlaces>
 ): ReturnType<FindPlaces> {
   const { run, log, failingDisks } = blueprint;
@@ -134,8 +136,10 @@ async function findPlaces(
   const [project, labels] = [`labrys-${randomBytes(4).toString('hex')}`, labelsOf(run)];
   for (const progress of differencesOf(model)) log({ progress });
   const copies = await copyFiles(engine, pathsToCopy(model), `${project}-files`, labels, signal);
-  const copy = privateCopy(model, { project, nodes: [...nodes, ...bystanders], labels, copies });
-  const linked = [...blueprint.nodes, ...bystanders.flatMap((name) => nodesOf(model, name))];
+  const copy = privateCopy(model, { project, nodes: [...nodes, ...bystanders, ...callers], labels, copies });
+  const containersFor = (names: readonly string[]): readonly string[] =>
+    names.flatMap((name) => nodesOf(model, name));
+  const linked = [...blueprint.nodes, ...containersFor([...bystanders, ...callers])];
   const releases = upgrade && (await releasesOf(docker, model, copy, upgrade, labels));
   for (const name of releases?.nodes ?? [])
     if (releases?.old.services[name]?.volumes?.length === 0)
@@ -248,9 +252,20 @@ async function findPlaces(
       }),
     };
   });
+  const { ofCallers = [], others: ends = [] } = Object.groupBy(places, ({ name }) =>
+    containersFor(callers).includes(name) ? 'ofCallers' : 'others',
+  );
+  // Faults affect the addresses of all callers, and probes use the first one.
+  const [probed] = ofCallers;
+  const inContainers = probed && {
+    name: probed.name,
+    machine,
+    addresses: ofCallers.flatMap(({ addresses }) => addresses),
+  };
+  const withClients = ends.map((place) => ({ ...place, clients: inContainers ?? clients }));
   return {
-    places: places.slice(0, blueprint.nodes.length),
-    bystanders: places.slice(blueprint.nodes.length),
+    places: withClients.slice(0, blueprint.nodes.length),
+    bystanders: withClients.slice(blueprint.nodes.length),
     services: await servicesOf({ model, containers, services, namedPorts: blueprint.ports, relay }),
   };
 }
