@@ -16,6 +16,8 @@ export interface PacketOutcome {
   readonly delayMs: number;
   /** It resets its connection. */
   readonly resetsConnection: boolean;
+  /** If it has data, a reset arrives in its place, and it counts as a lost reply. */
+  readonly losesReply: boolean;
 }
 
 const UNSHAPED: PacketOutcome = {
@@ -24,6 +26,7 @@ const UNSHAPED: PacketOutcome = {
   copies: 1,
   delayMs: 0,
   resetsConnection: false,
+  losesReply: false,
 };
 
 /**
@@ -32,6 +35,8 @@ const UNSHAPED: PacketOutcome = {
  */
 export class ShapedPath {
   shaping: Shaping = {};
+  /** How many segments have been lost because of {@link Shaping.lostReplies}. */
+  lostReplies = 0;
   readonly #random: Random;
   /** When the link has finished sending the earlier packets, in virtual ms. */
   #busyUntil = 0;
@@ -46,7 +51,7 @@ export class ShapedPath {
 
   transmit(now: number, bytes: number): PacketOutcome {
     const { delayMs = 0, jitterMs = 0, overtakeMs = 0, bytesPerSecond } = this.shaping;
-    const { loss, corrupt, duplicate, reorder, reset } = this.shaping;
+    const { loss, corrupt, duplicate, reorder, reset, lostReplies } = this.shaping;
     let delay = delayMs + (this.#chance(reorder) ? 0 : overtakeMs);
     if (delay > 0 && jitterMs > 0) delay = Math.max(0, delay + (2 * this.#random.fraction() - 1) * jitterMs);
     if (bytesPerSecond !== undefined) {
@@ -61,6 +66,7 @@ export class ShapedPath {
       copies: this.#chance(duplicate) ? 2 : 1,
       delayMs: delay,
       resetsConnection: this.#chance(reset),
+      losesReply: this.#chance(lostReplies),
     };
   }
 

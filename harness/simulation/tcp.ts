@@ -138,7 +138,9 @@ class Stream {
         if (retried === retries.count) return this.#onBroken('ETIMEDOUT');
         this.#await(Object.assign(segment, this.#transmit(segment.bytes)), retried + 1);
       });
-    if (outcome.resetsConnection && segment.bytes > 0) return this.#onBroken('ECONNRESET');
+    if (outcome.losesReply && segment.bytes > 0) link.path.lostReplies++;
+    if ((outcome.resetsConnection || outcome.losesReply) && segment.bytes > 0)
+      return this.#onBroken('ECONNRESET');
     this.#segments.shift();
     const [next] = this.#segments;
     if (next) this.#await(next, 0);
@@ -193,6 +195,8 @@ interface Listener extends Address {
 }
 
 export class Tcp {
+  /** For each machine that has connected to others, their names. */
+  readonly callees = new Map<string, Set<string>>();
   readonly #network: SimulatedNetwork;
   /** The names of the machines, by address. */
   readonly #machines: ReadonlyMap<string, string>;
@@ -320,6 +324,7 @@ export class Tcp {
         const refusal = new Stream(this.#streams, to, owner.name, (code) => this.#break(client, code));
         return refusal.send(0, () => this.#break(client, 'ECONNREFUSED'), RETRIES.connect);
       }
+      this.callees.set(owner.name, (this.callees.get(owner.name) ?? new Set<string>()).add(to));
       const server = this.#open(listener.owner, -++this.#accepted, owner.name);
       [server.peer, client.peer] = [client, server];
       server.toPeer.send(0, () => client.isOpen && owner.deliver(['connected', socket]), RETRIES.connect);

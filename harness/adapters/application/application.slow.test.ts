@@ -19,8 +19,11 @@ describe('an invariant that must hold eventually', () => {
     expect(result.verdict).toBe('pass');
     expect(result.metrics.unknown).toBeGreaterThan(0);
     const { length: keys } = history.keys;
-    expect(result.properties).toMatchObject([{ outcome: 'held', evaluations: keys, afterFaults: keys }]);
-    expect(result.sentence).toMatch(/^“each order is charged exactly once” held in \d+ evaluations/);
+    expect(result.properties).toMatchObject([
+      { outcome: 'held', evaluations: keys, afterFaults: keys },
+      { name: 'the journal is in order', outcome: 'held' },
+    ]);
+    expect(result.sentence).toMatch(/^2 properties held in \d+ evaluations/);
     expect(result.sentence).toContain('No consistency model was checked');
   });
 
@@ -49,6 +52,18 @@ describe('an invariant that must hold eventually', () => {
       /could not be evaluated .* for 1 of \d+ keys, such as k7.*no service paymentss/,
     );
   });
+});
+
+test('a lost reply reveals a retry without an idempotency key', async () => {
+  const options = { nemesis: 'lost-reply:api..payments', time: 3000 };
+  const { result } = await simulate({ ...options, bug: 'new-id-for-retry' });
+  expect(result.sentence).toMatch(/but got \{ charges: [23] \}/);
+  expect((await simulate(options)).result.verdict).toBe('pass');
+});
+
+test('an assertion of a simulated node counts, although a restart truncates its file', async () => {
+  const { result } = await simulate({ bug: 'fails-once', nemesis: 'kill:all', quorum: 'always', time: 3000 });
+  expect(result.sentence).toMatch(/^“the journal is in order” failed in payments at .*\{"order":"k\d+"\}/);
 });
 
 test('a failed request is never a violation', async () => {

@@ -4,12 +4,14 @@ import type { LinkContext } from '../context.ts';
 import type { Disk } from '../disk.ts';
 import type { Printed } from '../output.ts';
 import type { Tcp } from '../tcp.ts';
+import type { SimulatedAssertionFiles } from './assertion-files.ts';
 import type { Datagram, Launch } from './protocol.ts';
 import type { Reuse } from './threads.ts';
 
 /** What a machine uses of the world that it is part of. */
 export interface MachineContext extends LinkContext {
   readonly tcp: Tcp;
+  readonly assertions: SimulatedAssertionFiles;
   readonly launchSettings: Pick<Launch, 'hosts' | 'replacedPackages' | 'systemUrl'>;
   readonly reuse: Reuse | undefined;
   sendDatagram(sender: string, datagram: Datagram): void;

@@ -259,8 +259,9 @@ export class SimulatedProcess implements SocketOwner {
     const { world, disk } = this.#machine;
     if (operation[0] === 'write') world.trace(`${this.name} writes to a file`, operation[3]);
     try {
-      const result = disk.fileSystem.perform(operation);
-      if (this.name !== CLIENTS) reportReaction(this.#machine, operation);
+      const ofAssertions = world.assertions.perform(this.name, operation);
+      const result = ofAssertions ? ofAssertions.result : disk.fileSystem.perform(operation);
+      if (this.name !== CLIENTS && !ofAssertions) reportReaction(this.#machine, operation);
       return result === undefined ? ['done', request, null] : ['done', request, null, result];
     } catch (error) {
       if (!(error instanceof FileError)) throw error;

@@ -10,6 +10,7 @@ import { runSimulation } from '../loop.ts';
 import { writeOutput } from '../output.ts';
 import { timeOf } from '../time.ts';
 import { Timeline } from '../timeline.ts';
+import { ASSERTION_VARIABLES } from './assertion-files.ts';
 import { nodeCommand } from './command.ts';
 import type { ProgramMachine } from './machine.ts';
 import { DATA_FOLDER } from './paths.ts';
@@ -22,12 +23,13 @@ const CLIENTS_PROGRAM = fileURLToPath(new URL('./clients.ts', import.meta.url));
 
 export const programRuntime: Omit<Runtime, 'provision'> = {
   name: 'sim',
-  capabilities: new Set(['kill', 'pause', 'cut', 'shape', 'clock', 'stop', 'disk', 'write']),
+  capabilities: new Set(['kill', 'pause', 'cut', 'shape', 'connections', 'clock', 'stop', 'disk', 'write']),
   mechanisms: {
     kill: 'the node is discarded; a node of the kit loses a part of its unsynced writes',
     pause: 'no events are delivered to the node',
     cut: 'the link drops all messages',
     shape: 'the simulated link',
+    connections: 'the simulated TCP; for Node programs, not for nodes of the kit',
     clock: 'the clock that the node reads',
     stop: 'SIGTERM; for Node programs, not for nodes of the kit',
     disk: 'a file system in memory',
@@ -111,7 +113,10 @@ function startCluster(
   });
   const nodes = members.map((member) => {
     const recipe = blueprint.recipe(member, members);
-    const machine = world.addMachine(member.name, { ...nodeCommand(recipe), env: recipe.env });
+    const machine = world.addMachine(member.name, {
+      ...nodeCommand(recipe),
+      env: { ...ASSERTION_VARIABLES, ...recipe.env },
+    });
     machine.disk.writeFiles(recipe.files ?? {});
     machine.disk.fileSystem.syncAll();
     return machine.asNode(member, blueprint);
@@ -121,6 +126,7 @@ function startCluster(
   return {
     nodes,
     ...world.asCluster(),
+    assertions: world.assertions,
     watchReactions: (onEvent) => void (world.onReaction = onEvent),
     [Symbol.asyncDispose]: async () => {
       world[Symbol.dispose]();

@@ -1,10 +1,12 @@
 /** Plays a cluster of machines that run Node programs. */
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { CLIENTS, type Network } from '../../runtime.ts';
 import { SimulatedNetwork } from '../network.ts';
 import { Tcp } from '../tcp.ts';
 import type { Timeline } from '../timeline.ts';
 import { sendDatagram } from '../udp.ts';
+import { SimulatedAssertionFiles } from './assertion-files.ts';
 import type { MachineContext } from './context.ts';
 import { ProgramMachine, type Program } from './machine.ts';
 import type { Datagram, Launch } from './protocol.ts';
@@ -28,6 +30,7 @@ export interface WorldOptions {
 
 export class ProgramWorld extends SimulatedNetwork implements Disposable {
   readonly tcp: Tcp;
+  readonly assertions = new SimulatedAssertionFiles();
   readonly machines: ProgramMachine[] = [];
   /** What is the same for all programs. */
   readonly launchSettings: Pick<Launch, 'hosts' | 'replacedPackages' | 'systemUrl'>;
@@ -59,6 +62,21 @@ export class ProgramWorld extends SimulatedNetwork implements Disposable {
       this.trace(`${receiver} receives a datagram from ${sender}`, datagram[3]);
       this.machines.find(({ name }) => name === receiver)?.process?.deliver(datagram);
     });
+  }
+
+  override asNetwork(): Network {
+    const nodes = Object.keys(this.launchSettings.hosts).filter((name) => name !== CLIENTS);
+    return {
+      ...super.asNetwork(),
+      connections: async () =>
+        nodes.flatMap((from) =>
+          nodes
+            .filter((to) => to !== from && this.tcp.callees.get(from)?.has(to))
+            .map((to) => ({ from, to })),
+        ),
+      countLostReplies: async (links) =>
+        links.reduce((sum, { from, to }) => sum + this.link(from, to).path.lostReplies, 0),
+    };
   }
 
   /** A process id that no machine has used. */
