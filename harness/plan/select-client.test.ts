@@ -1,6 +1,9 @@
 import { expect, test } from 'vitest';
+import type { Call, Connection } from '../client.ts';
+import { quoted } from '../support/shell-words.ts';
 import { defineSystem } from '../system.ts';
 import { selectClient } from './select-client.ts';
+import { selectSystem } from './select-system.ts';
 
 const system = defineSystem({
   name: 'store',
@@ -22,4 +25,32 @@ test.each([
   ['postgres:5433', 'only for compose files'],
 ])('--client %s is refused', async (client, message) => {
   await expect(selectClient(system, { client })).rejects.toThrow(message);
+});
+
+/** Answers each request with its key, which the included workload `counter` would refuse. It omits the value for the key `none`. */
+const ECHO = `require('readline').createInterface(process.stdin).on('line', (line) => {
+  const { src, dest, body: { type, msg_id, key } } = JSON.parse(line);
+  const body = { type: type + '_ok', in_reply_to: msg_id, value: key === 'none' ? undefined : key };
+  console.log(JSON.stringify({ src: dest, dest: src, body }));
+})`;
+
+test.each([
+  ['the file of the system', 'examples/counter/system.ts', undefined],
+  ['a file of its own', 'examples/toykv/system.ts', './examples/counter/workload.ts'],
+])('a program can run a user’s workload from %s', async (_, specifier, workload) => {
+  const client = [process.execPath, '-e', ECHO].map(quoted).join(' ');
+  const { system: selected } = await selectSystem(specifier, { client, workload });
+  const [binding, ...others] = selected.clients.filter((one) => one.workload === 'counter');
+  expect(others).toEqual([]);
+  const node = { name: 'n1', address: () => '127.0.0.1:1' };
+  await using methods = await binding?.open({
+    node,
+    nodes: [node],
+    process: 0,
+    settings: {},
+  } as unknown as Connection);
+  const read = async (key: string) =>
+    await methods?.['read']?.({ key, signal: new AbortController().signal } as Call<never>);
+  expect(await read('c1')).toBe('c1');
+  await expect(read('none')).rejects.toThrow('it should have a value');
 });

@@ -1,6 +1,7 @@
 import { UsageError } from '../errors.ts';
 import type { System } from '../system.ts';
-import { namesOf } from './plugins.ts';
+import type { AnyWorkload } from '../workload.ts';
+import { bringsWorkload, isPath, loadWorkload, namesOf } from './plugins.ts';
 import type { TestOptions } from './test-options.ts';
 
 /** Other names of the included clients. Each is also a program, and often a folder beside the compose file. */
@@ -38,8 +39,16 @@ export async function selectCommands(
   return (await import('../adapters/commands/system.ts')).withCommands(system, commands);
 }
 
-/** The system with the clients that `--client` names. Throws a {@link UsageError} if they cannot be used. */
-export async function selectClient(system: System, { client, runtime }: TestOptions): Promise<System> {
+/**
+ * The system with the clients that `--client` names. Throws a {@link UsageError} if they cannot be used.
+ *
+ * @param specifier the name or path by which the system was loaded
+ */
+export async function selectClient(
+  system: System,
+  { client, runtime, workload }: TestOptions,
+  specifier = system.name,
+): Promise<System> {
   if (client === undefined) {
     if (system.clients.length > 0) return system;
     throw new UsageError(`${system.name} has no clients`, {
@@ -56,5 +65,20 @@ export async function selectClient(system: System, { client, runtime }: TestOpti
       hint: 'Omit --runtime sim.',
     });
   const { withClientProgram } = await import('../adapters/client-program/system.ts');
-  return withClientProgram(system, client);
+  return withClientProgram(system, client, await ownWorkloads(system, specifier, workload));
+}
+
+/** The workload in the file that `--workload` names, or else those that the system's file brings. */
+async function ownWorkloads(
+  system: System,
+  specifier: string,
+  requested = '',
+): Promise<readonly AnyWorkload[]> {
+  if (isPath(requested)) return [await loadWorkload(requested)];
+  const own: AnyWorkload[] = [];
+  for (const { workload, start } of system.clients)
+    // Actions and invariants are their own client.
+    if (start === undefined && (await bringsWorkload(specifier, system, workload)))
+      own.push(await loadWorkload(specifier, workload));
+  return own;
 }

@@ -9,7 +9,7 @@ export async function selectSystem(
   given: TestOptions,
 ): Promise<Pick<ComposeTest, 'system'> & Partial<ComposeTest>> {
   const system = await selectCommands(await loadSystem(specifier), given);
-  if (system.compose === undefined) return { system: await selectClient(system, given) };
+  if (system.compose === undefined) return { system: await selectClient(system, given, specifier) };
   const test = await (await import('./compose/with-compose.ts')).withCompose(system, system.compose, given);
-  return { ...test, system: await selectClient(test.system, { ...given, client: test.client }) };
+  return { ...test, system: await selectClient(test.system, { ...given, client: test.client }, specifier) };
 }

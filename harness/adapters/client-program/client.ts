@@ -1,5 +1,6 @@
 import type { Call, Connection } from '../../client.ts';
 import { parseAddress } from '../../support/sockets.ts';
+import type { AnyWorkload } from '../../workload.ts';
 import type { Body } from '../maelstrom/message.ts';
 import { checkedReply, type NodeClient } from '../maelstrom/client.ts';
 import { numericKey } from '../maelstrom/clients.ts';
@@ -22,8 +23,13 @@ export class ProgramClient implements NodeClient {
   readonly #program: Program;
   readonly #process: ClientProcess;
 
-  static async open(program: Program, workload: string, connection: Connection): Promise<ProgramClient> {
-    const init = initFor(program, workload, connection);
+  /** @param workload the name of an included workload, or a user's own one */
+  static async open(
+    program: Program,
+    workload: string | AnyWorkload,
+    connection: Connection,
+  ): Promise<ProgramClient> {
+    const init = initFor(program, typeof workload === 'string' ? workload : workload.name, connection);
     const client = new ProgramClient(program, workload, connection);
     try {
       checkedReply(init, await client.#process.ask(init, connection.monitor?.signal));
@@ -34,7 +40,11 @@ export class ProgramClient implements NodeClient {
     return client;
   }
 
-  private constructor(program: Program, workload: string, { node, process, monitor }: Connection) {
+  private constructor(
+    program: Program,
+    workload: string | AnyWorkload,
+    { node, process, monitor }: Connection,
+  ) {
     this.#program = program;
     this.#process = new ClientProcess({
       command: program.command,

@@ -104,15 +104,26 @@ export const PLAIN_WORKLOADS: readonly PlainWorkload[] = [
   }),
 ];
 
-/** The methods that pass a workload's operations to a program. Keys are sent as they are, because some results contain them. */
-export function plainClient({ results }: PlainWorkload, { rpc }: NodeClient): Client<Operations> {
-  const methods = Object.entries(results).map(([type, form]) => {
-    const invoke = async ({ key, value, signal }: Call): Promise<unknown> => {
-      const request = { type, ...(key !== undefined && { key }), ...(value !== undefined && { value }) };
-      const reply = await rpc(request, signal);
-      return form === null ? undefined : reply['value'];
-    };
-    return [type, invoke];
-  });
+/** The method that passes an operation to a program. Keys are sent as they are, because some results contain them. */
+const plainMethod =
+  ({ rpc }: NodeClient, type: string, hasResult: boolean) =>
+  async ({ key, value, signal }: Call): Promise<unknown> => {
+    const request = { type, ...(key !== undefined && { key }), ...(value !== undefined && { value }) };
+    const reply = await rpc(request, signal);
+    return hasResult ? reply['value'] : undefined;
+  };
+
+/** The methods for the operations of an included workload. */
+export function plainClient({ results }: PlainWorkload, node: NodeClient): Client<Operations> {
+  const methods = Object.entries(results).map(([f, form]) => [f, plainMethod(node, f, form !== null)]);
   return Object.fromEntries(methods) as Client<Operations>;
+}
+
+/** The methods for a user's own workload. Its operations are declared only as types, so this client has a method of every name. */
+export function clientForAnyOperation(node: NodeClient): Client<Operations> {
+  return new Proxy({} as Client<Operations>, {
+    // With a method `then`, it would be taken for a promise.
+    get: (target, f): unknown =>
+      typeof f === 'symbol' || f === 'then' ? Reflect.get(target, f) : plainMethod(node, f, true),
+  });
 }

@@ -1,4 +1,5 @@
 import * as v from 'valibot';
+import type { AnyWorkload } from '../../workload.ts';
 import type { Body } from '../maelstrom/message.ts';
 import { PLAIN_WORKLOADS, type PlainWorkload } from './plain-operations.ts';
 
@@ -50,11 +51,21 @@ const FIELDS: Readonly<Record<string, Readonly<Record<string, Field>>>> = {
 /**
  * What is wrong with the form of a reply, if anything. A value of the wrong type would be recorded as the system's answer, and look like
  * a violation.
+ *
+ * @param workload the name of an included workload, or a user's own one, of whose results Labrys knows only that reads have one
  */
-export function problemOf(workload: string, request: Body, reply: Body): string | undefined {
+export function problemOf(
+  workload: string | Pick<AnyWorkload, 'reads'>,
+  request: Body,
+  reply: Body,
+): string | undefined {
   if (reply.type === 'error')
     return Number.isInteger(reply['code']) ? undefined : 'its code should be an integer';
   if (reply.type !== `${request.type}_ok`) return `its type should be ${request.type}_ok or error`;
+  if (typeof workload !== 'string')
+    return workload.reads.includes(request.type) && !('value' in reply)
+      ? 'it should have a value'
+      : undefined;
   const field = FIELDS[workload]?.[reply.type];
   if (field === undefined) return undefined;
   const [name, schema, words] = field;

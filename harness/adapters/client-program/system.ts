@@ -8,38 +8,44 @@ import { docs } from '../../support/hints.ts';
 import { checkInterpreter } from '../../support/missing-command.ts';
 import { argumentsOf, quoted } from '../../support/shell-words.ts';
 import type { System } from '../../system.ts';
+import type { AnyWorkload } from '../../workload.ts';
 import { DefiniteError } from '../maelstrom/client.ts';
 import { clientsOver, registerClient } from '../maelstrom/clients.ts';
 import { WORKLOADS } from '../maelstrom/workloads.ts';
 import { ProgramClient, type Program } from './client.ts';
-import { PLAIN_WORKLOADS, plainClient } from './plain-operations.ts';
+import { clientForAnyOperation, PLAIN_WORKLOADS, plainClient } from './plain-operations.ts';
 
 const NOT_SUPPORTED = 10;
-/** The operations that a workload can do without. */
-const OPTIONAL: ReadonlySet<string> = new Set(['cas', 'delete']);
+/** The operations that an included workload can do without. */
+const OPTIONAL: readonly string[] = ['cas', 'delete'];
 
 /**
  * The system with a program in place of its clients, see docs/how-to/a-client.md. Throws a {@link UsageError} if there is no such
  * program.
  *
  * @param line the program and its arguments, quoted as for a shell
+ * @param ownWorkloads the user's own workloads. They replace included ones of the same name.
  */
-export function withClientProgram(system: System, line: string): System {
+export function withClientProgram(
+  system: System,
+  line: string,
+  ownWorkloads: readonly AnyWorkload[] = [],
+): System {
   const program: Program = { command: commandOf(line), ports: Object.keys(system.ports), usesTokens: false };
-  const clients = clientsOf(program);
-  const own = Object.entries(system.workloads ?? {}).filter(([, alias]) =>
+  const clients = clientsOf(program, ownWorkloads);
+  const aliases = Object.entries(system.workloads ?? {}).filter(([, alias]) =>
     clients.some(({ workload }) => workload === alias.workload),
   );
   return {
     ...system,
     clients,
-    workloads: { ...WORKLOADS, ...Object.fromEntries(own) },
+    workloads: { ...WORKLOADS, ...Object.fromEntries(aliases) },
     // The program may support only one of them.
     swarmWorkloads: [],
   };
 }
 
-function clientsOf(program: Program): readonly ClientBinding[] {
+function clientsOf(program: Program, ownWorkloads: readonly AnyWorkload[]): readonly ClientBinding[] {
   const processes = new WeakMap<Connection, ProgramClient>();
   const processOf = async (connection: Connection) => processes.get(connection) as ProgramClient;
   const forSessions = clientsOn(processOf)(sessions, (client) => {
@@ -49,42 +55,53 @@ function clientsOf(program: Program): readonly ClientBinding[] {
   const plain = PLAIN_WORKLOADS.map((one) =>
     clientsOn(processOf)(one.workload, (client) => plainClient(one, client)),
   );
+  const ownNamed = (name: string) => ownWorkloads.find((workload) => workload.name === name);
+  const included = [...clientsOver(processOf), forSessions, ...plain].filter(
+    ({ workload }) => !ownNamed(workload),
+  );
+  const own = ownWorkloads.map((workload) => clientsOn(processOf)(workload, clientForAnyOperation));
   const unsupported = new Set<string>();
-  return [...clientsOver(processOf), forSessions, ...plain].map((binding) => ({
+  return [...included, ...own].map((binding) => ({
     ...binding,
     isProgram: true,
     async open(connection) {
-      const process = await ProgramClient.open(program, binding.workload, connection);
+      const workload = ownNamed(binding.workload);
+      const process = await ProgramClient.open(program, workload ?? binding.workload, connection);
       processes.set(connection, process);
-      return withCalls(await binding.open(connection), process, unsupported);
+      return withCalls(
+        await binding.open(connection),
+        process,
+        workload ? (workload.optional ?? []) : OPTIONAL,
+        unsupported,
+      );
     },
   }));
 }
 
-/** The same client, which tells its process of each call. It loses the methods that the program does not support, so the driver omits them. */
+/** The same client, which tells its process of each call. It loses the optional methods that the program does not support, so the driver omits them. */
 function withCalls(
   methods: Client<Operations>,
   process: ProgramClient,
+  optional: readonly string[],
   unsupported: Set<string>,
 ): Client<Operations> {
-  const client = { [Symbol.asyncDispose]: methods[Symbol.asyncDispose] };
-  for (const [f, method] of Object.entries(methods)) {
-    const invoke = async (call: Call): Promise<unknown> => {
-      process.call = call;
-      try {
-        return await method(call);
-      } catch (error) {
-        if (error instanceof DefiniteError && error.code === NOT_SUPPORTED && OPTIONAL.has(f))
-          unsupported.add(f);
-        throw error;
-      }
-    };
-    Object.defineProperty(client, f, {
-      enumerable: true,
-      get: () => (unsupported.has(f) ? undefined : invoke),
-    });
-  }
-  return client as Client<Operations>;
+  return new Proxy(methods, {
+    get(target, f): unknown {
+      const method = Reflect.get(target, f) as ((call: Call) => Promise<unknown>) | undefined;
+      if (typeof f === 'symbol' || method === undefined) return method;
+      if (unsupported.has(f)) return undefined;
+      return async (call: Call): Promise<unknown> => {
+        process.call = call;
+        try {
+          return await method(call);
+        } catch (error) {
+          if (error instanceof DefiniteError && error.code === NOT_SUPPORTED && optional.includes(f))
+            unsupported.add(f);
+          throw error;
+        }
+      };
+    },
+  });
 }
 
 function commandOf(line: string): readonly string[] {
