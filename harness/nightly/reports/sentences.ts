@@ -21,6 +21,27 @@ export function describeSearch({ tests, seconds, violations, undecided, failed }
   return `${plural(tests, 'simulated test')}, ${formatDuration(seconds)} in all: ${outcomes.join(', ')}.`;
 }
 
+/** The `sometimes` assertions that some run of a night knew of, and that none has met. The load has never led to these situations. */
+export function unmetAssertions({ runs }: Pick<Night, 'runs'>): readonly string[] {
+  const all = runs.flatMap(({ sometimes = [] }) => sometimes);
+  const met = new Set(all.filter(({ isMet }) => isMet).map(({ name }) => name));
+  return [...new Set(all.map(({ name }) => name)).difference(met)];
+}
+
+/** A sentence names this many unmet assertions. */
+const MAX_UNMET = 10;
+
+/** A sentence about the {@link unmetAssertions}, if there are any. The seeds that a night only searches in memory do not count. */
+export function describeUnmet(night: Pick<Night, 'runs'>): readonly string[] {
+  const unmet = unmetAssertions(night);
+  const names = unmet.slice(0, MAX_UNMET).map((name) => `“${name}”`);
+  if (unmet.length > MAX_UNMET) names.push(`and ${formatCount(unmet.length - MAX_UNMET)} more`);
+  const subject = `${plural(unmet.length, 'assertion')} that should sometimes hold`;
+  return unmet.length === 0
+    ? []
+    : [`In ${plural(night.runs.length, 'recorded run')}, ${subject} never did: ${names.join(', ')}.`];
+}
+
 /** What happened in a test's last night, in one or two sentences. */
 export function sentenceOf({ change, nights, absence }: Test, { known }: Campaign): string {
   const { worst, night, runs, searched } = nights.at(-1) as Night;
@@ -46,6 +67,7 @@ export function sentenceOf({ change, nights, absence }: Test, { known }: Campaig
       : violations > 0 && runs.length > 1
         ? [`${violations} of ${runs.length} seeds showed a violation.`]
         : []),
+    ...describeUnmet({ runs }),
     ...entries.map(({ until }) => `It was listed as known until ${until}.`),
   ].join(' ');
 }

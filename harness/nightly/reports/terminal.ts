@@ -4,7 +4,7 @@ import { formatCount, plural } from '../../report/format.ts';
 import { isFresh, ranLast, type Night, type Test } from '../campaign/campaign.ts';
 import { describeAbsence } from '../../report/trend/absence.ts';
 import { factsOf, regressionOf, reproduceOf, SHRUNK } from '../../report/trend/regression.ts';
-import { describeSearch, noteOf, shortName } from './sentences.ts';
+import { describeSearch, describeUnmet, noteOf, shortName, unmetAssertions } from './sentences.ts';
 import { EXPECTED, headlineOf } from '../overview/summary.ts';
 import { displayPath, shellPath } from '../../support/source-location.ts';
 import { command, localCommand } from '../../support/hints.ts';
@@ -21,6 +21,7 @@ export function nightInTerminal({ campaign, results }: NightResult): string {
     text,
     ...(detail === undefined ? [] : [`  ${detail}`]),
     ...tonight.flatMap(coverage),
+    ...tonight.flatMap(unmet),
     ...tonight.flatMap(absentViolation),
     ...tonight.filter(({ change }) => isFresh(change)).flatMap((test) => reproduction(test, results)),
     ...(countsTests
@@ -51,6 +52,7 @@ export function nightAsJson({ campaign, exitCode, night }: NightResult): object 
       signatures,
       replays,
       searched,
+      unmetAssertions: unmetAssertions(test.nights.at(-1) as Night),
       absence: test.absence && {
         isFixed: test.change?.kind === 'fixed',
         toFind: test.absence.toFind,
@@ -93,6 +95,12 @@ function coverage({ test, nights }: Test): string[] {
     ...(kinds.length > 0 ? [`    faults: ${kinds.join(', ')}`] : []),
   ];
 }
+
+const unmet = ({ test, nights }: Test): string[] =>
+  describeUnmet(nights.at(-1) as Night).flatMap((sentence) => [
+    `  not met    ${shortName(test)}`,
+    `    ${sentence}`,
+  ]);
 
 /** Whether an earlier violation of a test is fixed or only not seen, with the numbers that this follows from. */
 const absentViolation = ({ test, change, absence }: Test): string[] =>

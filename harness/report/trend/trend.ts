@@ -87,6 +87,8 @@ export const TrendLine = record({
   budgetEndedBefore: v.optional(oneOf('verdict', 'confirmation')),
   /** What was violated, see {@link signaturesOf}. Absent in old lines. */
   signatures: v.optional(list(string)),
+  /** The user's `sometimes` assertions that the run knew of, and whether it has met them. */
+  sometimes: v.optional(list(record({ name: string, isMet: v.boolean() }))),
   /** Every violation was listed as known when the night ended. */
   known: v.optional(flag),
   /** How many repetitions with the same seed showed a violation again. */
@@ -130,6 +132,9 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
     node = '',
     cpu = '',
   } = { ...plan.versions, ...result.environment };
+  const sometimes = (result.properties ?? [])
+    .filter(({ kind }) => kind === 'sometimes')
+    .map(({ name, evaluations }) => ({ name, isMet: evaluations > 0 }));
   return {
     format: 'labrys/trend@1',
     run: plan.run,
@@ -146,6 +151,7 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
     // Lists of runs do not repeat the caveat of a pass in each line.
     sentence: result.verdict === 'pass' ? statementOf(result).text : result.sentence,
     signatures: signaturesOf(plan, result),
+    ...(sometimes.length > 0 && { sometimes }),
     ...(result.verdict === 'violation' && { reproduce: plan.reproduce }),
     ...(plan.runtime === 'sim' && { simulatedTests: plan.night?.tests ?? 1 }),
     operations: metrics.operations,

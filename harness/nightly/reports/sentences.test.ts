@@ -1,0 +1,22 @@
+import { expect, test } from 'vitest';
+import type { PropertyResult } from '../../record/result.ts';
+import * as samples from '../../report/testing/runs.ts';
+import { trendLine } from '../../report/trend/trend.ts';
+import { describeUnmet } from './sentences.ts';
+
+/** The line of a run that has met each `sometimes` assertion so many times. */
+function runWith(counts: Readonly<Record<string, number>>) {
+  const { plan, result } = samples.pass();
+  const properties = Object.entries(counts).map(
+    ([name, evaluations]) => ({ name, kind: 'sometimes', evaluations }) as PropertyResult,
+  );
+  return trendLine(plan, { ...result, properties });
+}
+
+test('a night reports the assertions that none of its runs has met', () => {
+  const runs = [runWith({ retried: 0, refunded: 0 }), runWith({ retried: 2 }), runWith({})];
+  expect(describeUnmet({ runs })).toEqual([
+    'In 3 recorded runs, 1 assertion that should sometimes hold never did: “refunded”.',
+  ]);
+  expect(describeUnmet({ runs: runs.slice(1) })).toEqual([]);
+});
