@@ -44,7 +44,7 @@ export function storyLines({ counterexample }: Pick<Result, 'counterexample'>): 
     }));
   return [
     ...story.faults.map((fault) => faultLine(fault, overlapNote(fault, story, anomaly.impossible))),
-    ...story.otherFaults.map((fault) => faultLine(fault, '')),
+    ...story.otherFaults.map((fault) => faultLine(fault, laterNote(fault, story, anomaly.impossible))),
     ...lines,
     ...(property === undefined
       ? []
@@ -56,6 +56,14 @@ function overlapNote({ from, to = Infinity }: FaultInterval, { operations }: Sto
   const overlapped = operations.filter(({ id, call, end }) => id !== last && from <= end && to >= call);
   const names = [...new Set(overlapped.map(({ f }) => formatName(f, 60)))];
   return names.length === 0 ? '' : `. It overlapped ${names.join(', ')}`;
+}
+
+/** A later fault may have hit work that an operation has left to a worker, or it may have nothing to do with the violation. */
+function laterNote({ from }: FaultInterval, { operations }: Story, last?: number): string {
+  const before = operations.filter(({ id, end }) => id !== last && end < from).at(-1);
+  return before
+    ? `. It began ${formatDuration(from - before.end)} after ${formatName(before.f, 60)} had ended`
+    : '';
 }
 
 function describeOperation(operation: Story['operations'][number], storyKey: Story['key']): string {

@@ -116,7 +116,7 @@ export async function evaluation(
   // The function has caught the error of a request. So it has not seen what it asked for, whatever it has concluded from that.
   if (exchanges.failure !== undefined) throw exchanges.failure as Error;
   if (problem === '') return true;
-  return { violated: exchanges.lastAnswer ? `${problem}; ${exchanges.lastAnswer}` : problem };
+  return { violated: [problem, ...(exchanges.lastAnswers ?? [])].join('; ') };
 }
 
 interface AssertionError extends Error {

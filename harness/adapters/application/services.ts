@@ -6,6 +6,8 @@ import type { Services } from './types.ts';
 
 /** A message quotes this many characters of a reply. */
 const MAX_QUOTE = 300;
+/** A message quotes this many answers. An invariant often compares those of two services, and either may be the wrong one. */
+const MAX_ANSWERS = 2;
 
 export const quote = (text: string): string => {
   const line = text
@@ -17,8 +19,8 @@ export const quote = (text: string): string => {
 
 /** What one call of a user's function has learned from the services. */
 export interface Exchanges {
-  /** The last answer, with its request: `GET payments/charges/k17 answered 200 {"count":2}`. */
-  lastAnswer?: string;
+  /** The last few answers, each with its request: `GET payments/charges/k17 answered 200 {"count":2}`. */
+  lastAnswers?: readonly string[];
   /** The first error of a request. */
   failure?: unknown;
 }
@@ -80,6 +82,9 @@ export function servicesFor(
       throw new RangeError(`${name} declares no port, so give its number, as in http://${name}:8080/`);
     return service.address(String(chosen));
   };
+  const noteAnswer = (answer: string): void => {
+    exchanges.lastAnswers = [...(exchanges.lastAnswers ?? []), answer].slice(-MAX_ANSWERS);
+  };
   const noted = <T>(request: Promise<T>): Promise<T> =>
     request.catch((error: unknown) => {
       exchanges.failure ??= error;
@@ -103,14 +108,14 @@ export function servicesFor(
     const text = quote(Buffer.from(body).toString('utf8', 0, 4 * MAX_QUOTE));
     const answer = `${request} answered ${status} ${text}`.trimEnd();
     if (status >= 500) throw new Error(answer);
-    exchanges.lastAnswer = answer;
+    noteAnswer(answer);
     return new Response(WITHOUT_BODY.has(status) ? null : body, { status, statusText, headers });
   };
   const run = async (name: string, command: readonly string[]): Promise<string> => {
     const service = find(name);
     if (service.exec === undefined) throw new TypeError(`this runtime cannot run programs inside ${name}`);
     const { stdout } = await service.exec(command, signal);
-    exchanges.lastAnswer = `${command[0]} in ${name} printed ${quote(stdout) || 'nothing'}`;
+    noteAnswer(`${command[0]} in ${name} printed ${quote(stdout) || 'nothing'}`);
     return stdout.trim();
   };
   return {
