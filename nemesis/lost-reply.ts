@@ -7,12 +7,14 @@ import { chooseLinks, endsOf, nodesOn, repliesTo } from './shared/link-targets.t
 import { OCCASIONAL } from './shared/swarm-weights.ts';
 
 /**
- * The shares of replies to lose. Losing all of them also hits every retry. Losing only some lets a conversation of several steps, such as
- * an SQL transaction, reach its commit.
+ * The shares of replies to lose. A conversation of several steps, such as an SQL transaction, must reach its commit before the reply to that
+ * can be lost. For the last of n replies, a share of 1 / n makes this most likely.
  */
-const SHARES = [0.1, 0.25, 0.5, 1];
-/** How long to wait for a reply to lose, in ms. */
-const TRAFFIC_MS = 2000;
+const SHARES = [0.15, 0.2, 0.3];
+/** In the end all replies are lost for this long, which also hits the retries that follow at once. In ms. */
+const TOTAL_LOSS_MS = 300;
+/** How long to wait for the loss of a reply at that share, and then while all are lost, in ms. */
+const TRAFFIC_MS = { some: 500, all: 1500 };
 const POLL_MS = 20;
 /** How long a probe's connection is kept busy after the heal, in ms. */
 const TALK_MS = 100;
@@ -32,23 +34,39 @@ const lostReply: Fault = {
   namedVariants: [CLIENTS],
   swarmWeight: OCCASIONAL,
   async inject(context, variant): Promise<Injection> {
+    const { time } = context;
     const share = context.random.fork('how').pick(SHARES);
     const targets = await chooseLinks(context, variant);
     if ('none' in targets) return nothing(targets.none);
     const links = repliesTo(targets.calls);
     const replies = `replies from ${endsOf(links, 'from')} to ${endsOf(links, 'to')}`;
     const before = await countLost(context, links);
-    const restore = await context.shape(links.map((link) => ({ ...link, lostReplies: share })));
-    const lostSince = async (): Promise<number> => (await countLost(context, links)) - before;
-    const evidence = await probed(() => evidenceOfLosses(context, lostSince, replies));
+    const lose = (lostReplies: number) => context.shape(links.map((link) => ({ ...link, lostReplies })));
+    const whileAllAreLost = async <T>(act: () => Promise<T>): Promise<T> => {
+      const undo = await lose(1);
+      return await act().finally(undo);
+    };
+    /** A lost reply of the system itself also shows that its request went through. */
+    const lostWithin = async (ms: number): Promise<number> => {
+      for (const end = time.now() + ms * 1e6; ; await time.sleep(POLL_MS)) {
+        const lost = (await countLost(context, links)) - before;
+        if (lost > 0 || time.now() >= end) return lost;
+      }
+    };
+    const restore = await lose(share);
+    const evidence = await probed(async () => {
+      const lost =
+        (await lostWithin(TRAFFIC_MS.some)) || (await whileAllAreLost(() => lostWithin(TRAFFIC_MS.all)));
+      return evidenceOfLosses(lost, replies);
+    });
     if (evidence.outcome === 'skipped') return { ...nothing(evidence.reason), heal: restore };
     return {
-      what: `${share === 1 ? 'all' : `${percent(share)} of the`} ${replies} are lost`,
+      what: `${percent(share)} of the ${replies} are lost, and in the end all`,
       nodes: nodesOn(context, links),
       disables: {},
       evidence,
       heal: once(async () => {
-        await restore();
+        await whileAllAreLost(() => time.sleep(TOTAL_LOSS_MS)).finally(restore);
         return await probed(() => evidenceOfHeal(context, links[0] as Link));
       }),
     };
@@ -61,21 +79,11 @@ async function countLost({ network }: FaultContext, links: readonly Link[]): Pro
   return (await network.countLostReplies?.(links)) ?? 0;
 }
 
-/** Wait until a reply of the system itself has been lost, which also shows that its request went through. */
-async function evidenceOfLosses(
-  { time }: FaultContext,
-  lostSince: () => Promise<number>,
-  replies: string,
-): Promise<Evidence> {
-  for (const end = time.now() + TRAFFIC_MS * 1e6; time.now() < end; await time.sleep(POLL_MS)) {
-    const lost = await lostSince();
-    if (lost > 0)
-      return confirmed(`${lost} of the ${replies} ${lost === 1 ? 'was' : 'were'} replaced by a reset`);
-  }
-  return {
-    outcome: 'skipped',
-    reason: `there were too few ${replies} to lose one in ${TRAFFIC_MS / 1000} s`,
-  };
+function evidenceOfLosses(lost: number, replies: string): Evidence {
+  if (lost > 0)
+    return confirmed(`${lost} of the ${replies} ${lost === 1 ? 'was' : 'were'} replaced by a reset`);
+  const seconds = (TRAFFIC_MS.some + TRAFFIC_MS.all) / 1000;
+  return { outcome: 'skipped', reason: `there were too few ${replies} to lose one in ${seconds} s` };
 }
 
 async function evidenceOfHeal({ network }: FaultContext, link: Link): Promise<Evidence> {

@@ -1,5 +1,6 @@
 import { EnvironmentError, type LabrysError, NodeError } from '../errors.ts';
 import {
+  APPLICATION_VARIANTS,
   type ClientControl,
   type Evidence,
   type Fault,
@@ -152,6 +153,8 @@ export class Nemesis {
   readonly #mayExitUntil = new Map<string, number>();
   #lastInjection: Promise<unknown> = Promise.resolve();
   #injecting = 0;
+  /** The number of acknowledged writes at which the application has seemed to stop. Faults do not wait for it a second time. */
+  #stalledAtWrites = 0;
   /** Aborted when the schedule has ended. */
   #signal = AbortSignal.abort();
   /** A fault that kills nodes failed during its injection, so any node may be dead because of it. */
@@ -312,7 +315,9 @@ export class Nemesis {
     const { atMs, durationMs, exclusive } = scheduled;
     try {
       await time.sleep(atMs, signal);
-      if (exclusive) await Promise.race([earlier, time.sleep(exclusiveWaitMs, signal)]);
+      if (exclusive && APPLICATION_VARIANTS.includes(scheduled.variant))
+        await this.#untilServing(earlier, signal);
+      else if (exclusive) await Promise.race([earlier, time.sleep(exclusiveWaitMs, signal)]);
     } catch {
       this.#counts.missed++;
       return;
@@ -330,6 +335,20 @@ export class Nemesis {
     if (signal.aborted) return;
     await this.#heal(fault);
     await this.#restartLateExits(fault, signal);
+  }
+
+  /**
+   * Wait until the earlier faults of an application have ended, however far they are behind the plan, and until it acknowledges a write
+   * again. A fault finds nothing while the services are idle, for example because the database is still replaying its log.
+   */
+  async #untilServing(earlier: Promise<unknown>, signal: AbortSignal): Promise<void> {
+    const { time, scenario } = this.#request;
+    await earlier;
+    const before = scenario.acknowledgedWrites();
+    if (before === this.#stalledAtWrites) return;
+    for (const end = time.now() + exclusiveWaitMs * 1e6; time.now() < end; await time.sleep(retryMs, signal))
+      if (scenario.acknowledgedWrites() > before) return;
+    this.#stalledAtWrites = before;
   }
 
   /** Wait for a moment. If the fault hits one node, it is that of the moment, unless that is down. */
@@ -544,10 +563,8 @@ export class Nemesis {
   }
 
   /** See {@link FaultContext.turn}. */
-  #turnOf({ fault, number }: ScheduledFault): number {
-    const { faults, seed } = this.#request.plan;
-    const earlier = faults.filter((other) => other.fault === fault && other.number < number);
-    return seeded(seed).fork('turns').below(1000) + earlier.length;
+  #turnOf({ fault, turn = 0 }: ScheduledFault): number {
+    return seeded(this.#request.plan.seed).fork(`turns of ${fault}`).below(1000) + turn;
   }
 
   #contextFor(scheduled: DueFault, signal: AbortSignal): FaultContext {

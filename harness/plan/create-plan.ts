@@ -1,7 +1,8 @@
 import { UsageError } from '../errors.ts';
-import { linkIn } from '../fault.ts';
+import { APPLICATION_VARIANTS, linkIn } from '../fault.ts';
 import { CLIENTS } from '../runtime.ts';
 import { seeded } from '../random.ts';
+import { areForApplication, scheduleForApplication } from './schedule-application.ts';
 import { scheduleOneByOne } from './schedule-one-by-one.ts';
 import type { Phase, Plan, Requirements, ScheduledFault } from '../record/plan.ts';
 import type { PlanRequest } from './request.ts';
@@ -55,7 +56,9 @@ export function createPlan(request: PlanRequest): Plan {
       ? scheduleInTurn(faults, ms, nemesisInterval, random.fork('strikes'), hasLeader)
       : oneByOne
         ? scheduleOneByOne(faults, ms, random.fork('strikes'), hasLeader, system.electionMs)
-        : scheduleFaults(faults, ms, random.fork('strikes'), hasLeader, system.electionMs);
+        : areForApplication(faults)
+          ? scheduleForApplication(faults, ms, nodes, random.fork('strikes'))
+          : scheduleFaults(faults, ms, random.fork('strikes'), hasLeader, system.electionMs);
   requireScheduled(onlyFaults ?? [], schedule);
   // Faults may add load.
   if (request.nemesis === undefined && rate !== 'max')
@@ -82,7 +85,7 @@ export function createPlan(request: PlanRequest): Plan {
     // The seed decides for each fault whether it may take down a majority.
     quorum: request.quorum ?? 'mix',
     outages: request.outages && schedule.length > 0,
-    faults: schedule.filter(({ number }) => onlyFaults?.includes(number) ?? true),
+    faults: withTurns(schedule).filter(({ number }) => onlyFaults?.includes(number) ?? true),
     requires: {
       ...requirements,
       allowCrashes: request.allowCrashes,
@@ -108,6 +111,17 @@ function betweenNodes(fault: PossibleFault): PossibleFault {
       hint: 'It is about nodes that run, and that their clients can reach. Use --nemesis partition.',
     });
   return { ...fault, variants: variants.filter((one) => one !== 'clients') };
+}
+
+/** A fault keeps its target when others are left out, so that a run can be shrunk. */
+function withTurns(schedule: readonly ScheduledFault[]): readonly ScheduledFault[] {
+  const counts = new Map<string, number>();
+  return schedule.map((one) => {
+    if (!APPLICATION_VARIANTS.includes(one.variant)) return one;
+    const turn = counts.get(one.fault) ?? 0;
+    counts.set(one.fault, turn + 1);
+    return { ...one, turn };
+  });
 }
 
 function requireScheduled(selected: readonly number[], schedule: readonly ScheduledFault[]): void {

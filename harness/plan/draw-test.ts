@@ -6,6 +6,7 @@ import { systemOptions } from './plugin-options.ts';
 import { workloadIn } from '../support/bound-workload.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { loadWorkload } from './plugins.ts';
+import { applicationTimeMs } from './schedule-application.ts';
 import { isPromised, promisesOf, refutableBy, workloadFor, workloadsFor } from './select-models.ts';
 import { swarmTarget, wantsScenario } from './swarm.ts';
 import type { Pairs, TestOptions } from './test-options.ts';
@@ -73,19 +74,22 @@ export async function drawTest(
   const nodes =
     given.nodes ?? (hasFixedSize ? undefined : Math.max(minNodes, random.fork('nodes').pick(shape.nodes)));
   const rate = system.rate ?? (shape.rates && random.fork('rate').pick(shape.rates));
+  const size = nodes ?? system.size ?? defaultNodes;
+  const isApplication = target === 'real' && size > 1 && hasProperties(system, workload);
   return {
     ...given,
+    ...(isApplication && { time: given.time ?? applicationTimeMs(size) }),
     workload,
     options: drawnOptions,
     with: await drawWorkloadOptions(system, workload, options, given.with ?? {}, random.fork('with')),
     nodes,
-    clients:
-      given.clients ?? random.fork('clients').pick(shape.clients(nodes ?? system.size ?? defaultNodes)),
+    // With few clients, all would soon wait for the service that has a fault.
+    clients: given.clients ?? (isApplication ? undefined : random.fork('clients').pick(shape.clients(size))),
     rate: given.rate ?? rate,
     // Most steps of scenarios take a majority down.
     quorum: given.quorum ?? (hasScenario ? 'always' : undefined),
     outages: given.outages ?? true,
-    ...(target === 'real' && (nodes ?? system.size) === 1 && forOneServer(given)),
+    ...(target === 'real' && size === 1 && forOneServer(given)),
   };
 }
 
@@ -94,6 +98,12 @@ const forOneServer = ({ quorum = 'always', nemesisInterval = 1000 }: TestOptions
   quorum,
   nemesisInterval,
 });
+
+/** Whether the workload of this name, or else the system's first one, evaluates the user's own properties. */
+function hasProperties(system: System, requested = system.clients[0]?.workload ?? ''): boolean {
+  const workload = workloadIn(system, system.workloads?.[requested]?.workload ?? requested);
+  return (workload as AnyWorkload | undefined)?.hasProperties === true;
+}
 
 /** The given options, and a variation of each other one that suits those before it, and gives up no promise that `--model` checks. */
 function drawSystemOptions(

@@ -1,4 +1,4 @@
-import { APPLICATION_VARIANTS, isScenario } from '../fault.ts';
+import { isScenario } from '../fault.ts';
 import type { ScheduledFault } from '../record/plan.ts';
 import { logUniform, type Random } from '../random.ts';
 
@@ -14,6 +14,8 @@ export interface PossibleFault {
   readonly disablesNodes?: boolean;
   /** It is no scenario, and does nothing but cut links. */
   readonly onlyCuts?: boolean;
+  /** It is no scenario, and does nothing but kill nodes. */
+  readonly onlyKills?: boolean;
   /** For scenarios: how long the injection takes, in ms. It replaces the duration of other faults. */
   readonly injectionMs?: number;
   /** See {@link Fault.continuous}. */
@@ -27,8 +29,6 @@ const mixDurationsMs = [80, 500, 3000] as const;
 const maxActive = 3;
 /** The pause after a scenario, in which the system elects a leader and answers clients. */
 const recoveryMs = 600;
-/** The median duration of a fault of an application. */
-const briefMs = 1100;
 /** A shorter fault would end before a probe could confirm it. */
 const minDurationMs = 20;
 
@@ -57,8 +57,6 @@ export function scheduleFaults(
   const isFilled = electionMs === undefined && possible.every(({ continuous }) => continuous);
   const begin = Math.min(isFilled ? 300 : 3000, ms * 0.15);
   const end = ms - Math.min(isFilled ? 2000 : 5000, ms * 0.25);
-  if (possible.every(({ variant = '' }) => APPLICATION_VARIANTS.includes(variant)))
-    return scheduleBriefly(possible, { from: begin, until: end }, random);
   const faults = hasLeader ? possible : possible.map(withoutLeaderVariant);
   const beginningAt = (from: number): readonly Entry[] =>
     fillWindows(faults, { from, until: end }, random, electionMs !== undefined);
@@ -75,29 +73,6 @@ export function scheduleFaults(
     number,
     ...(number > 0 ? aimed(entry, faults, aims, leastMs) : entry),
   }));
-}
-
-/**
- * The schedule for an application, which has no quorum to lose: many short faults, one at a time, in rounds that have every kind. Most of its
- * bugs show at the moment when a fault begins. The longest faults outlast the usual timeouts of a request.
- */
-function scheduleBriefly(
-  faults: readonly PossibleFault[],
-  { from, until }: Period,
-  random: Random,
-): readonly ScheduledFault[] {
-  const schedule: ScheduledFault[] = [];
-  // A fault that exists only for links is made for applications, and there are more links than services. So it comes twice in each round.
-  const round = [...faults, ...faults.filter(({ variants }) => variants.includes('link'))];
-  const remaining: PossibleFault[] = [];
-  for (let atMs = Math.round(from); atMs + minDurationMs <= until;) {
-    if (remaining.length === 0) remaining.push(...random.shuffle(round));
-    const { name: fault, variant = '' } = remaining.shift() as PossibleFault;
-    const durationMs = Math.round(Math.min(around(briefMs, random), until - atMs));
-    schedule.push({ number: schedule.length, fault, variant, atMs, durationMs, exclusive: true });
-    atMs += durationMs + recoveryMs;
-  }
-  return schedule;
 }
 
 /**

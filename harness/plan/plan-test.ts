@@ -124,13 +124,16 @@ const DISABLING: ReadonlySet<Capability> = new Set(['kill', 'pause', 'cut']);
 
 function describeFault({ fault, variant }: ChosenFault, system: System): PossibleFault {
   const { name, needs, injectionMs, continuous } = fault;
+  const onlyNeeds = (need: Capability): boolean =>
+    needs.length === 1 && needs.includes(need) && !isScenario(fault);
   return {
     name,
     variants: variantsOf(fault, system),
     variant,
     killsNodes: needs.includes('kill'),
     disablesNodes: needs.some((need) => DISABLING.has(need)),
-    onlyCuts: needs.length === 1 && needs.includes('cut') && !isScenario(fault),
+    onlyCuts: onlyNeeds('cut'),
+    onlyKills: onlyNeeds('kill'),
     injectionMs,
     continuous,
   };

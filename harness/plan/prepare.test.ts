@@ -116,6 +116,15 @@ test('the swarm of an application has short faults on one service or link at a t
     }
     const again = parseTest(argumentsOf(plan.reproduce).slice(3)).options;
     expect((await prepare(system, again, { checkMachine: false })).plan.faults).toEqual(plan.faults);
+    // Its target depends on its turn.
+    const { plan: shrunk } = await prepare(system, { ...again, onlyFaults: [4] }, { checkMachine: false });
+    expect(shrunk.faults).toEqual([plan.faults[4]]);
+    expect(
+      plan.faults
+        .filter(({ fault }) => fault === 'kill')
+        .map(({ turn }) => turn)
+        .slice(0, 2),
+    ).toEqual([0, 1]);
   }
 });
 

@@ -95,22 +95,24 @@ async function forSwarm(
   target: FaultTarget,
 ): Promise<readonly ChosenFault[]> {
   const { traits, nodes } = target;
+  if (target.isApplication) {
+    const variantsFor = ({ variants, namedVariants = [] }: Fault): readonly string[] =>
+      [...variants, ...namedVariants].filter((variant) => APPLICATION_VARIANTS.includes(variant));
+    const suitable = faults.filter((fault) => variantsFor(fault).length > 0);
+    return (await toleratedFaults(suitable, test, target)).supported.flatMap((fault) =>
+      variantsFor(fault).map((variant) => asIncluded(fault, variant)),
+    );
+  }
   const { supported } = await toleratedFaults(faults, test, target);
   // If every kill loses unsynced data, a fault of the disk is a kill or a slow sync, and the swarm has those already.
-  // A single Node program has no links to shape.
+  // A single Node program has no links to shape. A simulated reset hits only segments with data, so it loses replies already.
   const isIdle = ({ needs }: Fault): boolean =>
     traits.killLosesUnsyncedData
       ? needs.includes('disk')
-      : traits.hasVirtualTime && nodes === 1 && needs.includes('shape');
+      : traits.hasVirtualTime && (needs.includes('connections') || (nodes === 1 && needs.includes('shape')));
   const useful = supported
     .filter((fault) => !isIdle(fault))
     .flatMap((fault) => (isOneServer(target) ? forOneServer(fault) : [asIncluded(fault)]));
-  if (target.isApplication)
-    return useful.flatMap(({ fault }) =>
-      [...fault.variants, ...(fault.namedVariants ?? [])]
-        .filter((variant) => APPLICATION_VARIANTS.includes(variant))
-        .map((variant) => asIncluded(fault, variant)),
-    );
   if (!test.system.monotonicLeases) return useful;
   // Such a system keeps the workload's guarantees under a wrong wall clock, even if they depend on time.
   const others = faults.filter((fault) => !supported.includes(fault));

@@ -172,7 +172,7 @@ export const OPTIONS = {
   time: row(
     '--time <duration>',
     duration,
-    'how long to generate load (default: 30s; a simulated swarm: up to 60m)',
+    'how long to generate load (default: 30s; a simulated swarm: up to 60m; the swarm of an application: 15s for each node)',
     { usual: TIME_MS.test },
   ),
   runtime: row(

@@ -36,6 +36,8 @@ export const ScheduledFault = record({
    * that took part in it.
    */
   aimed: v.optional(flag),
+  /** For the variants `link` and `service`: how often the schedule has this fault earlier, including those that `--only-faults` leaves out. */
+  turn: v.optional(wholeFrom(0)),
 });
 export type ScheduledFault = TypeOf<typeof ScheduledFault>;
 

@@ -70,3 +70,20 @@ test.each([
   );
   expect(new Set(injections.flatMap(({ nodes }) => nodes))).toEqual(new Set(targets));
 });
+
+test('before kill:service, the replies to its node are delayed, and afterwards no more', async () => {
+  const context = { ...application(1), turn: 1 };
+  const events: string[] = [];
+  const shape: FaultContext['shape'] = async (links) => {
+    events.push(...links.map(({ from, to }) => `delay ${from} to ${to}`));
+    return async () => void events.push(`restore while n2 is ${await context.nodes[1]?.state()}`);
+  };
+  expect((await kill.inject({ ...context, shape }, 'service')).nodes).toEqual(['n2']);
+  expect(events).toEqual(['delay n3 to n2', 'restore while n2 is dead']);
+});
+
+test('kill:service works on a machine that cannot shape links', async () => {
+  const shape = () => Promise.reject(new Error('no shaper'));
+  const { evidence } = await kill.inject({ ...application(1), turn: 1, shape }, 'service');
+  expect(evidence.outcome).toBe('confirmed');
+});

@@ -4,6 +4,7 @@ import { evidenceOfState, indeterminate, probed } from './evidence.ts';
 import { forEachNode } from './for-each-node.ts';
 import { nothing, once } from './heal.ts';
 import { randomTargets, targetVariants } from './targets.ts';
+import { whileWaiting } from './while-waiting.ts';
 
 /** What the fault does to each node, and the state that confirms it. */
 export interface NodeFaultSpec extends Pick<Fault, 'name' | 'about' | 'needs' | 'swarmWeight'> {
@@ -28,7 +29,8 @@ export function nodeFault({ apply, leaves, heal, ...declared }: NodeFaultSpec): 
       const { nodes } = targets;
       const details: string[] = [];
       const refused = await forEachNode(nodes, async (node) => {
-        const detail = await apply(node, context);
+        const act = () => apply(node, context);
+        const detail = await (variant === 'service' ? whileWaiting(context, node.name, act) : act());
         if (detail !== undefined) details.push(`${node.name} ${detail}`);
       });
       for (const { name, restartedBy } of nodes)

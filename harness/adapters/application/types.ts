@@ -88,7 +88,8 @@ export interface Application {
   /** What must hold, by a sentence in your own words. */
   readonly invariants: Readonly<Record<string, Invariant>>;
   /**
-   * How many calls of actions get the same key. They are made at the same time or shortly after one another, which provokes races.
+   * How many calls of actions get the same key. They are made at the same time or shortly after one another, which provokes races
+   * between different requests, such as two customers who want the last seat. For one request that arrives twice, see {@link idempotent}.
    * The default is 1, and `--with callsPerKey=3` overrides it.
    */
   readonly callsPerKey?: number;

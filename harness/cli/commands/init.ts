@@ -106,7 +106,10 @@ async function initCompose(file: string, to: string, json: boolean): Promise<num
     (text) => text.replace(/'[\w.:/-]+'|8080/g, (word) => values[word] ?? word),
   );
   const [system = ''] = files;
-  const faults = ['--nemesis', nodes.length > 1 ? 'partition,kill,pause' : 'kill,pause'];
+  const faults = [
+    '--nemesis',
+    application ? 'swarm' : nodes.length > 1 ? 'partition,kill,pause' : 'kill,pause',
+  ];
   const test = command('test', isAbsolute(system) ? system : `./${system}`, ...faults);
   // An included client would test the database of an application, and not the application.
   const withoutCode =

@@ -3,14 +3,17 @@ import { join } from 'node:path';
 import { defineComposeSystem } from 'labrys';
 import { application } from 'labrys/application';
 
-/** In the URLs below, the host is the name of a service, and the port is the one inside its container. */
+/**
+ * In the URLs below, the host is the name of a service, and the port is the one inside its container. If several services receive
+ * requests, use the argument `node` of an action as the host.
+ */
 const api = 'http://api:8080';
 
 export default defineComposeSystem({
   name: 'my-services',
   compose: {
     file: join(import.meta.dirname, 'compose.yml'),
-    /** The services that faults affect. The others are started, and left alone. */
+    /** The services that may be killed or paused. Remove those that stand for somebody else's service, such as a fake payment provider. */
     nodes: ['nodes'],
   },
   clients: [
@@ -22,6 +25,8 @@ export default defineComposeSystem({
           if (!reply.ok) throw new Error(`status ${reply.status}`);
         },
       },
+      /** These are sometimes sent twice. To let different calls compete for one key, add `callsPerKey: 3`. */
+      idempotent: ['create'],
       /** What must hold, in your own words. Besides `fetch`, they can use `address('db')` and `exec('db', [...])`. */
       invariants: {
         'what was confirmed is not lost': {
