@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import type { Call, Connection } from '../client.ts';
 import { quoted } from '../support/shell-words.ts';
 import { defineSystem } from '../system.ts';
@@ -43,12 +43,13 @@ test.each([
   const [binding, ...others] = selected.clients.filter((one) => one.workload === 'counter');
   expect(others).toEqual([]);
   const node = { name: 'n1', address: () => '127.0.0.1:1' };
-  await using methods = await binding?.open({
+  const methods = await binding?.open({
     node,
     nodes: [node],
     process: 0,
     settings: {},
   } as unknown as Connection);
+  onTestFinished(async () => await methods?.[Symbol.asyncDispose]?.());
   const read = async (key: string) =>
     await methods?.['read']?.({ key, signal: new AbortController().signal } as Call<never>);
   expect(await read('c1')).toBe('c1');
