@@ -1,5 +1,5 @@
 import { logUniform } from '../harness/random.ts';
-import { whyNoNodeToSpare, type Fault, type FaultContext, type Injection } from '../harness/fault.ts';
+import { roleIn, whyNoNodeToSpare, type Fault, type FaultContext, type Injection } from '../harness/fault.ts';
 import {
   correctClock,
   keepOffset,
@@ -23,7 +23,8 @@ type Variant = (typeof variants)[number];
 /**
  * Wrong clocks make leases end too late or too early, order writes wrongly by their timestamps, and delay
  * timeouts. The wall clock may jump, also backwards, as when an operator or a time server sets it. The
- * monotonic clock runs fast or slow, or jumps ahead as after a suspension, but never runs backwards.
+ * monotonic clock runs fast or slow, or jumps ahead as after a suspension, but never runs backwards. If the
+ * fault is aimed at the leader or at a role, as in `clock:@worker`, the wall clock of that node jumps ahead or back.
  */
 const clock: Fault = {
   name: 'clock',
@@ -32,11 +33,14 @@ const clock: Fault = {
   needs: ['clock'],
   swarmWeight: OCCASIONAL,
   variants,
+  namedVariants: ['leader'],
   wallClockVariants,
   whySkipped: (_, cluster) => whyNoNodeToSpare(cluster),
   async inject(context, variant): Promise<Injection> {
-    const { clock, skew, says } = randomSkew(variant as Variant, context.random.fork('skew'));
-    const target = context.random.pick(targetVariants);
+    const isAimed = roleIn(variant) !== undefined;
+    const kind = isAimed ? context.random.pick(['ahead', 'behind'] as const) : (variant as Variant);
+    const { clock, skew, says } = randomSkew(kind, context.random.fork('skew'));
+    const target = isAimed ? variant : context.random.pick(targetVariants);
     const taken = context.nodes
       .filter((node) => wrong.get(clockOf(node))?.has(clock))
       .map(({ name }) => name);

@@ -43,7 +43,7 @@ const lines: readonly (readonly [argv: readonly string[], says: RegExp, code: nu
   [['test', 'raft', '--nemesis', 'kill:everyone'], /kill has no variant "everyone"\n.*leader/s, 64],
   [['test', 'raft', '--nemesis', 'kill:@primary'], /raft has no role "primary"\n.*@leader.*@follower/s, 64],
   [['test', 'nwr', '--nemesis', 'kill:@primary'], /nwr has no role "primary"\n.*defines no roles/s, 64],
-  [['test', 'raft', '--nemesis', 'clock:@leader'], /clock cannot target a role.*\n.*ahead/s, 64],
+  [['test', 'raft', '--nemesis', 'rolling-restart:@leader'], /rolling-restart cannot target a role/, 64],
   [['test', 'nwr', '--nemesis', 'membership'], /membership is not supported by nwr.*\n.*system\.ts/s, 64],
   [
     ['test', 'examples/toykv/system.ts', '--nemesis', 'kill:leader'],
