@@ -123,21 +123,35 @@ function locate(specifier: string, importer: string, imagePath: string): { path:
   return { path: posix.join(posix.dirname(imagePath), imported), source: join(dirname(importer), imported) };
 }
 
-/** The modules of npm packages that are installed for `from`, and of their dependencies. */
+interface Manifest {
+  readonly dependencies?: object;
+  readonly peerDependencies?: object;
+  readonly peerDependenciesMeta?: Readonly<Record<string, { readonly optional?: boolean }>>;
+}
+
+/**
+ * The modules of npm packages that are installed for `from`, and of their dependencies and required peers. A second version of a
+ * package goes into the folder of the package that needs it, whose path in the image is `parent`.
+ */
 function packageFiles(
   names: readonly string[],
   from: string,
   found: Record<string, string> = {},
+  parent = '',
 ): Record<string, string> {
   for (const name of names) {
     const manifest = manifestOf(name, from);
-    const path = `node_modules/${name}`;
+    const isTaken = (found[`node_modules/${name}/package.json`] ?? manifest) !== manifest;
+    const path = `${isTaken ? parent : ''}node_modules/${name}`;
     if (found[`${path}/package.json`] !== undefined) continue;
     Object.assign(found, filesOf(dirname(manifest), path));
-    const { dependencies = {} } = JSON.parse(readFileSync(manifest, 'utf8')) as {
-      readonly dependencies?: Readonly<Record<string, string>>;
-    };
-    packageFiles(Object.keys(dependencies), manifest, found);
+    const { dependencies, peerDependencies, peerDependenciesMeta } = JSON.parse(
+      readFileSync(manifest, 'utf8'),
+    ) as Manifest;
+    const peers = Object.keys(peerDependencies ?? {}).filter(
+      (peer) => !peerDependenciesMeta?.[peer]?.optional,
+    );
+    packageFiles([...Object.keys(dependencies ?? {}), ...peers], manifest, found, `${path}/`);
   }
   return found;
 }
