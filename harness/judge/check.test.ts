@@ -1,7 +1,8 @@
 import { linearizable, register, setFull, tabulate, type HistoryEvent } from 'knossos-js';
 import { expect, test } from 'vitest';
+import type { Mark } from '../record/marks.ts';
 import type { AnyWorkload } from '../workload.ts';
-import { check, firstViolation } from './check.ts';
+import { check, disturbancesIn, firstViolation } from './check.ts';
 import { historyOfSmallRun } from './testing/small-run.ts';
 
 const operation = (at: number, f: string, value: unknown): readonly HistoryEvent[] => {
@@ -63,3 +64,25 @@ test.each([
     ]);
   },
 );
+
+test('checkers learn which nodes a fault can have affected, and assume the worst of an injection that failed', () => {
+  const evidence = { outcome: 'confirmed', how: '' };
+  const marks = [
+    { name: 'fault', time: 2e9, nodes: ['n1'], details: { since: 1e9, evidence, needs: ['clock'] } },
+    { name: 'heal', time: 3e9, ends: 0 },
+    { name: 'fault', time: 4e9, nodes: ['n1'], details: { evidence, needs: ['cut'] } },
+    { name: 'skipped', time: 5e9, details: { evidence: { outcome: 'skipped', reason: '' } } },
+    {
+      name: 'failed',
+      time: 9e9,
+      details: { since: 6e9, evidence: { outcome: 'indeterminate', reason: '' } },
+    },
+    { name: 'crash', time: 10e9, nodes: ['n2'] },
+  ].map((mark, index) => ({ index, type: 'mark', what: '', ...mark }) as Mark);
+  expect(disturbancesIn(marks)).toEqual([
+    { from: 1e9, to: 3e9, nodes: ['n1'], isClock: true },
+    { from: 4e9, to: Infinity, isClock: false },
+    { from: 6e9, to: Infinity, isClock: true },
+    { from: 5e9, to: Infinity, nodes: ['n2'] },
+  ]);
+});

@@ -59,10 +59,15 @@ function healedAt(marks: readonly Mark[]): number {
 /** The harness notices a crash within this time, in ns. */
 const CRASH_NOTICED = 5e9;
 
-/** A fault of the network and a scenario can affect other nodes than those that their marks name. */
-function disturbancesIn(marks: readonly Mark[]): Disturbance[] {
+/**
+ * A fault of the network and a scenario can affect other nodes than those that their marks name. If an injection has failed, it is not
+ * known what it has done, and nothing has undone that.
+ */
+export function disturbancesIn(marks: readonly Mark[]): Disturbance[] {
   const faults = disturbingFaults(recordedFaults(marks)).map((fault): Disturbance => {
-    const { from, to = Infinity, nodes, needs = [], isScenario } = fault;
+    const { from, to = Infinity, nodes, needs = [], isScenario, tookEffect, evidence } = fault;
+    if (!tookEffect && evidence.outcome === 'indeterminate')
+      return { from: from * 1e9, to: Infinity, isClock: true };
     const isLocal = nodes.length > 0 && !isScenario && !needs.includes('cut') && !needs.includes('shape');
     return { from: from * 1e9, to: to * 1e9, ...(isLocal && { nodes }), isClock: needs.includes('clock') };
   });
