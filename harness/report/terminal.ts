@@ -277,6 +277,7 @@ function checkLines(plan: Plan, result: Result, paint: Paint, width: number): st
     ...metricsLine(result),
     ...versionLine(plan, result),
     ...broadcastLines(plan, result),
+    ...jobsLine(result),
     ...errorLines(result, paint),
     ...missingEvidence(result, paint),
   ];
@@ -358,6 +359,16 @@ function broadcastLines({ workload, options }: Plan, { metrics, checks }: Result
         ]
       : []),
   ];
+}
+
+/** What happened to the jobs of a queue, including what the faults excuse. */
+function jobsLine({ checks }: Result): string[] {
+  const { jobs, ...fates } = checks.find(({ checker }) => checker === 'jobs')?.facts ?? {};
+  if (jobs === undefined) return [];
+  const counts = ['lost', 'duplicated', 'overlapping', 'reordered'].map(
+    (fate) => `${formatCount(Number(fates[fate]))} ${fate}`,
+  );
+  return [`  ${formatCount(Number(jobs))} jobs: ${counts.join(', ')}, including those that a fault excuses.`];
 }
 
 /** Left out if the run could not complete: its sentence has the error. */

@@ -1,5 +1,6 @@
 import { constants, deflateRawSync } from 'node:zlib';
 import type { Anomaly, History } from 'knossos-js';
+import { isCallback } from '../../record/callback-process.ts';
 import { escapeControls } from 'knossos-js/results';
 import { leaves } from '../../record/leaves.ts';
 import { mainPhase } from '../../record/main-phase.ts';
@@ -143,6 +144,7 @@ function manifestOf(
     length: rows.length,
     gaps: gapsOf(history, rows),
     hasSessions: hasSessions(history),
+    ...(history.process.some((process) => isCallback({ process })) && { hasCallbacks: true }),
     seconds,
     mainUntil: Math.min(seconds, (mainPhase(marks)?.to ?? Infinity) / 1e9),
     clients: plan.clients,

@@ -9,6 +9,8 @@ export interface Manifest {
   readonly gaps: readonly Gap[];
   /** Whether sessions were recorded, which move between nodes. */
   readonly hasSessions: boolean;
+  /** Whether nodes have invoked some operations, which then belong to no client. */
+  readonly hasCallbacks?: boolean;
   readonly seconds: number;
   /** The end of the main phase. The throughput scale covers only that. */
   readonly mainUntil: number;

@@ -80,7 +80,9 @@ function details(timeline: Timeline, row: number): Node[] {
   const facts: readonly (readonly [string, string])[] = [
     ['client', `${run.process[row]}${node === '' ? '' : ` → ${node}`}`],
     ...(run.manifest.hasSessions ? ([['session', session]] as const) : []),
-    ...(clientOf(run, row) === run.process[row] ? [] : ([['lane', `client ${clientOf(run, row)}`]] as const)),
+    ...(run.manifest.hasCallbacks || clientOf(run, row) === run.process[row]
+      ? []
+      : ([['lane', `client ${clientOf(run, row)}`]] as const)),
     ['called', formatMicros(run.start[row] as number, 6)],
     ['returned', outcome === INFO ? 'no answer' : formatMicros(run.end[row] as number, 6)],
     ['took', formatLatency(run, row)],

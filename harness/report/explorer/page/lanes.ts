@@ -10,10 +10,12 @@ const MOST_SESSIONS = 400;
 
 /** The groupings that a run offers. */
 export function groupingsOf({ manifest }: Run): readonly Grouping[] {
+  if (manifest.hasCallbacks) return ['node', 'key'];
   return ['client', ...(manifest.hasSessions ? (['session'] as const) : []), 'node', 'key'];
 }
 
 export function usualGrouping({ manifest, session }: Run): Grouping {
+  if (manifest.hasCallbacks) return 'node';
   return manifest.hasSessions && new Set(session).size <= MOST_SESSIONS ? 'session' : 'client';
 }
 
