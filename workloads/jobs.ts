@@ -42,6 +42,8 @@ export type JobsOps = {
 export interface JobsOptions {
   /** The largest number of jobs in one `add`. */
   readonly batch: number;
+  /** Whether the jobs of a batch keep their order in a group. If not, a job with a group is always added alone. */
+  readonly batchOrder: boolean;
   /** The longest delay of a job, in ms. With 0, no job has a delay. */
   readonly delay: number;
   /** The share of additions whose job has a key. */
@@ -70,7 +72,16 @@ export const GROUPS: readonly string[] = ['g0', 'g1', 'g2', 'g3'];
 const workload: Workload<JobsOps, JobsOptions> = {
   name: 'jobs',
   about: 'adds and cancels jobs that workers run; none may be lost, repeated, reordered or early',
-  defaults: { ...DEFAULT_PROMISES, batch: 4, delay: 0, keyed: 0, cancel: 0.2, fail: 0, work: 400 },
+  defaults: {
+    ...DEFAULT_PROMISES,
+    batch: 4,
+    batchOrder: true,
+    delay: 0,
+    keyed: 0,
+    cancel: 0.2,
+    fail: 0,
+    work: 400,
+  },
   allowedValues: {
     order: oneOf('none', 'fifo', 'strict'),
     repeats: oneOf('after-faults', 'any'),
@@ -91,7 +102,7 @@ const workload: Workload<JobsOps, JobsOptions> = {
     withUrls: (f, input, urlOf) =>
       f === 'add' ? (input as readonly RecordedJob[]).map((job) => ({ ...job, url: urlOf(job.id) })) : input,
   },
-  pace: () => ({ rate: 40, deadlineMs: 3000 }),
+  pace: () => ({ rate: 40, deadlineMs: 3000, clients: 5 }),
   main: (options) => new Producer(options),
   final: (options, _, main) => new Drain(options, main instanceof Producer ? main : new Producer(options)),
   finalWaitMs: (options) => longestDrainMs(options),
@@ -177,7 +188,7 @@ class Producer implements OperationGenerator<JobsOps> {
   }
 
   next({ random }: Turn): Invocation<JobsOps> {
-    const { cancel, keyed, batch, order, delay } = this.#options;
+    const { cancel, keyed, batch, batchOrder, order, delay } = this.#options;
     const occurs = (share: number): boolean => random.fraction() < share;
     if (this.#firstOfKey) return this.#replace(this.#firstOfKey);
     if (hasCancels(this.#options) && this.#recent.length > 0 && occurs(cancel)) {
@@ -193,7 +204,7 @@ class Producer implements OperationGenerator<JobsOps> {
     const group = order !== 'none' && occurs(SHARES.group) ? random.pick(GROUPS) : undefined;
     const draw = (): Omit<RecordedJob, 'id'> =>
       group ? { group } : delay > 0 && occurs(SHARES.delay) ? { delay: 1 + random.below(delay) } : {};
-    return this.add(Array.from({ length }, draw));
+    return this.add(Array.from({ length: group && !batchOrder ? 1 : length }, draw));
   }
 
   /** The operation that adds new jobs with these properties. Its key is the id of the first. */

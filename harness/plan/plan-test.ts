@@ -45,6 +45,7 @@ export function planTest(test: Selection): Plan {
     system: describeSystem(test, pace?.rate),
     options: settings.options,
     workload: describeWorkload(load, time),
+    clients: options.clients ?? pace?.clients,
     deadline: options.deadline ?? pace?.deadlineMs,
     models: load.models.length > 0 ? load.models : undefined,
     promisesLinearizability: load.promisesLinearizability || undefined,

@@ -195,7 +195,7 @@ export const OPTIONS = {
     isIncidental: true,
   }),
   nodes: row('--nodes <n>', whole(1, 200), 'number of nodes (default: as the system says)'),
-  clients: row('--clients <n>', whole(1, 10_000), 'number of concurrent clients (default: 20)'),
+  clients: row('--clients <n>', whole(1, 10_000), 'number of concurrent clients (default: 20; 5 for jobs)'),
   rate: row(
     '--rate <n|max>',
     rate,

@@ -12,7 +12,15 @@ export default jobQueue({
   // It keeps a job locked for four hours if its worker dies, or does not receive the reply that hands the job over.
   intolerantOf: ['kill', 'connections'],
   // A job is first retried after e seconds. The lease of four hours is longer than any test.
-  with: { order: 'fifo', delay: 1500, keyed: 0.2, fail: 0.2, backoff: 2700, lease: 3_600_000 },
+  with: {
+    order: 'fifo',
+    batchOrder: false,
+    delay: 1500,
+    keyed: 0.2,
+    fail: 0.2,
+    backoff: 2700,
+    lease: 3_600_000,
+  },
   worker: (store, settings) =>
     nodeProgram(new URL('./worker.ts', import.meta.url), [store], settings, PACKAGES),
   readyText: READY_TEXT,

@@ -17,7 +17,7 @@ import { clientForAnyOperation, PLAIN_WORKLOADS, plainClient } from './plain-ope
 
 const NOT_SUPPORTED = 10;
 /** The operations that an included workload can do without. */
-const OPTIONAL: readonly string[] = ['cas', 'delete'];
+const OPTIONAL: readonly string[] = ['cancel', 'cas', 'delete'];
 
 /**
  * The system with a program in place of its clients, see docs/how-to/a-client.md. Throws a {@link UsageError} if there is no such

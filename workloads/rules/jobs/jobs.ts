@@ -286,7 +286,8 @@ class JobCheck {
 
   /**
    * A job is lost if the queue has accepted another one long after it was due. The queue may only be slow if it was still finishing old
-   * jobs then. A wrong clock may have scheduled a job for the far future; `postponed` counts those.
+   * jobs then. A wrong clock may have scheduled a job, or the queue's own search for abandoned jobs, for the far future. After one, the
+   * missing jobs only count as `postponed`.
    */
   #checkLosses(): { readonly reason?: string; readonly postponed: number } {
     const lives = this.#lives;
@@ -300,15 +301,14 @@ class JobCheck {
     const isBusy = lives.some(
       (life) => isOld(life) && (successOf(life)?.returnTime ?? -Infinity) > now - withinNs / 2,
     );
+    const hadWrongClock = this.#faults.some(({ isClock }) => isClock);
     let [waiting, postponed] = [0, 0];
     for (const life of unfinished) {
       const { id, add, delay = 0, attempts } = life;
       const waited = now - Math.max(this.#healedAt, add.returnTime + delay * NS_PER_MS);
       const isOverdue = waited >= withinNs;
-      // The job of a group also waits for the earlier ones.
-      const faults = life.group === undefined ? this.#faultsDuring(life, Infinity) : this.#faults;
       if (!isOverdue && !isOld(life)) continue;
-      if (faults.some(({ isClock }) => isClock)) postponed++;
+      if (hadWrongClock) postponed++;
       else if (!last || !isOverdue || isBusy) waiting++;
       else {
         this.#seen.lost++;
