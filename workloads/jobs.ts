@@ -80,7 +80,7 @@ const workload: Workload<JobsOps, JobsOptions> = {
     keyed: 0,
     cancel: 0.2,
     fail: 0,
-    work: 400,
+    work: 1000,
   },
   allowedValues: {
     order: oneOf('none', 'fifo', 'strict'),
@@ -146,7 +146,7 @@ function twoJobsOfOne(field: 'key' | 'group'): RequiredEvent<JobsOps> {
 
 /** The shares of additions that are batches and that go to a group, and of other jobs that have a delay. */
 const SHARES = { batch: 0.25, group: 0.2, delay: 0.3 };
-/** Most attempts are short, so that queues are often empty and workers compete for each job. This share takes up to `work`. */
+/** Most attempts are short, so that queues are often empty and workers compete for each job. This share of those without a group takes up to `work`. */
 const LONG_ATTEMPTS = 0.2;
 const SHORT_ATTEMPT_MS = 20;
 /** A cancel chooses the job to which something happened last, or else one of this many recent ones. */
@@ -255,7 +255,8 @@ class Producer implements OperationGenerator<JobsOps> {
     const { fail, work, order } = this.#options;
     const mayFail = job.attempts++ === 0 && !job.isProbe && (job.group === undefined || order === 'strict');
     const fails = mayFail && random.fraction() < fail;
-    const longestMs = random.fraction() < LONG_ATTEMPTS ? work : Math.min(work, SHORT_ATTEMPT_MS);
+    const isLong = job.group === undefined && random.fraction() < LONG_ATTEMPTS;
+    const longestMs = isLong ? work : Math.min(work, SHORT_ATTEMPT_MS);
     const ms = job.isProbe ? 0 : random.fraction() * longestMs;
     return { input: job.attempts, ms, output: fails ? 'failed' : 'done', fails };
   }

@@ -5,7 +5,7 @@ export default jobQueue({
   name: 'redis-list',
   store: 'redis',
   rate: 5,
-  with: { fail: 0.2, within: 10_000 },
+  with: { fail: 0.2, work: 400, within: 10_000 },
   worker: (store) => ({ command: [`${import.meta.dirname}/worker.sh`, store] }),
   async client(store) {
     const redis = createClient({ url: store, socket: { reconnectStrategy: false } }).on('error', () => {});

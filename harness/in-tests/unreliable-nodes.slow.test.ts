@@ -15,7 +15,7 @@ const NEEDS_NO_DATA: Readonly<Record<string, readonly string[]>> = {
 /** The options that a short run needs. */
 const OPTIONS: Readonly<Record<string, Trial['with']>> = {
   'hash-slots': { every: 0.2 },
-  jobs: { delay: 600, lease: 1000, within: 4000 },
+  jobs: { delay: 600, work: 400, lease: 1000, within: 4000 },
 };
 
 /** The options with which a workload asks for less. */

@@ -10,7 +10,7 @@ await startWorker(async (store) => {
     connection,
     concurrency: 5,
     lockDuration: LOCK_MS,
-    stalledInterval: 250,
+    stalledInterval: 200,
     maxStalledCount: 1000,
   };
   const workers = [PLAIN, ORDERED].map((name) =>
