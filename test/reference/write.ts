@@ -6,12 +6,14 @@ import { allRuntimes } from '../../harness/plan/select-runtime.ts';
 import { catalogPage } from '../catalog/page.ts';
 import { errorsPage, measured as errorRuns } from './errors-page.ts';
 import { measured, page } from './faults-page.ts';
+import { jobQueuesPage, recordedQueueRuns } from './job-queues-page.ts';
 import { recordedRuns, sessionsPage } from './sessions-page.ts';
 
 const pages = {
   'catalog.md': catalogPage(),
   'faults.md': page(await allFaults(), await allRuntimes(), measured),
   'errors.md': errorsPage(errorRuns),
+  'job-queues.md': jobQueuesPage(recordedQueueRuns()),
   'session-guarantees.md': sessionsPage(recordedRuns()),
 };
 for (const [name, text] of Object.entries(pages)) {

@@ -1,0 +1,36 @@
+/** The rows and columns of docs/reference/job-queues.md. After adding a row, run `npm run docs:queues -- SYSTEM`. */
+
+export interface Row {
+  /** The name of an included system, or the path of a system's file from the root of the repository. */
+  readonly system: string;
+  /** The options of `labrys test` that select the setting. */
+  readonly setting?: string;
+}
+
+export const ROWS: readonly Row[] = [
+  { system: 'bullmq' },
+  { system: 'bullmq', setting: '--option store=postgresql' },
+  { system: 'pg-boss' },
+  { system: 'pg-boss', setting: '--with batchOrder=false --with cancel=0' },
+  { system: 'graphile-worker' },
+  { system: 'graphile-worker', setting: '--with keyed=0' },
+];
+
+/** The options of each column. Pauses and partitions last longer than the leases of the queues, and the other faults are frequent. */
+export const COLUMNS = {
+  'no fault': '',
+  kill: '--nemesis kill:@worker --nemesis-interval 2s',
+  pause: '--nemesis pause:@worker --nemesis-interval 6s',
+  clock: '--nemesis clock:@worker --nemesis-interval 1s',
+  partition: '--nemesis partition:worker..store --nemesis-interval 6s',
+  'lost reply': '--nemesis lost-reply:worker..store --nemesis-interval 2s',
+  'store crash': '--nemesis kill:@store --nemesis-interval 2s',
+} as const;
+
+export type Column = keyof typeof COLUMNS;
+
+export const COMMON_OPTIONS = '--time 15s --with within=10000 --seed 1';
+
+/** The arguments of `labrys test` for one cell. */
+export const argumentsOf = ({ system, setting = '' }: Row, column: Column): string =>
+  [system, setting, COLUMNS[column], COMMON_OPTIONS].filter((part) => part !== '').join(' ');
