@@ -1,17 +1,8 @@
 import type { Anomaly } from '../checker.ts';
-import { FAIL, OK } from '../history/outcome-codes.ts';
 import { writePhrase, readPhrase } from '../causal/chain/phrases.ts';
 import { keyName, valueName } from '../transactions/anomaly-phrases.ts';
-import {
-  APPEND,
-  hasClock,
-  INITIAL,
-  LIST,
-  READ,
-  transactionOf,
-  WRITE,
-  type Transactions,
-} from '../transactions/columns.ts';
+import { LIST, transactionOf, type Transactions } from '../transactions/columns.ts';
+import { CLOCKS_ADVICE, findFutureReads } from '../transactions/future-reads.ts';
 import { EXPLAINED_PER_KIND } from '../verdict-from.ts';
 import { phrase, explained } from '../phrase.ts';
 
@@ -21,40 +12,11 @@ export interface WrongReads {
   readonly examples: readonly Anomaly[];
 }
 
-/**
- * The transactions that returned a value, or an element of a list, although every write of it began after they had ended. The
- * definitions of the models of sessions ignore real time, but no system can return what it has not been given yet. Nothing is found
- * in a history without a clock, see {@link hasClock}. Linear.
- */
+/** The reads that {@link findFutureReads} finds, explained in terms of sessions. */
 export function futureReads(txns: Transactions): WrongReads {
-  const { start, kind, value, size, elements, outcome, call } = txns;
-  const examples: Anomaly[] = [];
-  if (!hasClock(txns)) return { count: 0, examples };
-  const firstWrite = new Int32Array(txns.versions).fill(-1);
-  const firstCall = new Int32Array(txns.versions).fill(-1);
-  for (let t = 0; t < txns.length; t++)
-    for (let m = start[t]; m < start[t + 1] && outcome[t] !== FAIL; m++) {
-      if (kind[m] !== WRITE && kind[m] !== APPEND) continue;
-      if (firstWrite[value[m]] >= 0 && firstCall[value[m]] <= call[t]) continue;
-      firstWrite[value[m]] = m;
-      firstCall[value[m]] = call[t];
-    }
-  let count = 0;
-  for (let t = 0; t < txns.length; t++) {
-    const isEarly = (version: number): boolean => version !== INITIAL && firstCall[version] > txns.return[t];
-    for (let m = start[t]; m < start[t + 1] && outcome[t] === OK; m++) {
-      const early =
-        kind[m] === LIST
-          ? elements.subarray(value[m], value[m] + size[m]).find(isEarly)
-          : kind[m] === READ && isEarly(value[m])
-            ? value[m]
-            : undefined;
-      if (early === undefined) continue;
-      if (++count <= EXPLAINED_PER_KIND) examples.push(futureRead(txns, m, firstWrite[early]));
-      break;
-    }
-  }
-  return { count, examples };
+  const found = [...findFutureReads(txns)];
+  const examples = found.slice(0, EXPLAINED_PER_KIND).map(([read, write]) => futureRead(txns, read, write));
+  return { count: found.length, examples };
 }
 
 function futureRead(txns: Transactions, read: number, write: number): Anomaly {
@@ -74,9 +36,6 @@ function futureRead(txns: Transactions, read: number, write: number): Anomaly {
     key: txns.listParts?.get(key)?.list ?? key,
     operations: [txns.operation[reader], txns.operation[writer]],
     impossible: txns.operation[reader],
-    ...explained(
-      phrase`${summary} If the times in this history come from clocks that disagree, check it without them.`,
-      summary,
-    ),
+    ...explained(phrase`${summary} ${CLOCKS_ADVICE}`, summary),
   };
 }

@@ -106,6 +106,12 @@ export class OpenReads {
     return ((source === INITIAL ? INITIAL : value[source]) === value[read]) !== isRefusal(this.txns, read);
   }
 
+  /** Whether a write began before a read ended, or the history has no clock that could say otherwise. */
+  canHaveSeen(read: number, write: number): boolean {
+    const { txns, transactionOf } = this;
+    return !this.#hasClock || txns.call[transactionOf[write]] <= txns.return[transactionOf[read]];
+  }
+
   /** The writes of a read's key that began before it ended, the latest first. */
   *writesBefore(read: number): Generator<number> {
     const { writes, from, later } = this.#range(read, true);

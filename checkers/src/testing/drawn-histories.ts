@@ -55,3 +55,17 @@ export function hasLegalOrder<State>(
     return next !== undefined && hasLegalOrder(others, next, step, inRealTime);
   });
 }
+
+/** The history as it was at the end of each successful operation, and as a whole. Operations under way have an unknown outcome. */
+export function prefixesOf(operations: Iterable<Operation>): Operation[][] {
+  const all = [...operations];
+  const ends = [...all.flatMap((each) => (each.outcome === 'ok' ? each.return : [])), Infinity];
+  return ends.map((end) =>
+    all.flatMap((each): Operation | [] => {
+      if (each.call > end) return [];
+      return each.outcome === 'ok' && each.return > end
+        ? { ...each, outcome: 'info', output: undefined, return: Infinity }
+        : each;
+    }),
+  );
+}

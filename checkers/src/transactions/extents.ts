@@ -18,6 +18,7 @@ const BYTES_PER_TRANSACTION = 2000;
 /** What each kind of finding means for the transaction that it affects, the worst first. */
 const EFFECTS: Readonly<Record<string, string>> = {
   'thin-air read': 'read data that was never written',
+  'future read': 'read data that had not been written yet',
   G1a: 'read data of failed transactions',
   'dirty update': 'built on data of failed transactions',
   'incompatible order': 'read a list in an order that contradicts other reads',

@@ -2,7 +2,7 @@ import { printJson } from '../exact-json.ts';
 import { UNKNOWN_CALL_TIME } from '../history/format/missing-calls.ts';
 import type { History, Key } from '../history.ts';
 import { FAIL, INFO, OK } from '../history/outcome-codes.ts';
-import { decode } from '../history/values.ts';
+import { decode, keyOf } from '../history/values.ts';
 import type { Transactions } from './columns.ts';
 import { confirmedCas } from './confirmed-cas.ts';
 import { TransactionsBuilder } from './builder.ts';
@@ -127,12 +127,13 @@ export function stepsOf(
   output: unknown,
   ok: boolean,
 ): readonly MicroOperation[] | undefined {
-  if (ok && isSteps(output) && (f === 'txn' || isSteps(input))) return output;
+  if (ok && isSteps(output) && (f === 'txn' || isSteps(input))) return within(key, output);
   // Without a result, nothing is known of what its reads returned.
   if (isSteps(input))
-    return ok
-      ? input.map(([name, of, value]) => (name.startsWith('r') ? [name, of] : [name, of, value]))
-      : input;
+    return within(
+      key,
+      ok ? input.map(([name, of, value]) => (name.startsWith('r') ? [name, of] : [name, of, value])) : input,
+    );
   const object = key ?? UNNAMED_KEY;
   if (f === 'read') return [['r', object, ok ? (output ?? null) : undefined]];
   if (f === 'write') return [['w', object, input]];
@@ -149,6 +150,11 @@ export function stepsOf(
           ['w', object, input[1]],
         ];
   return undefined;
+}
+
+/** Transactions with different keys are independent, like all operations. So the key `x` of a step in one with the key `t` becomes `t.x`. */
+function within(key: Key | undefined, steps: readonly MicroOperation[]): readonly MicroOperation[] {
+  return key === undefined ? steps : steps.map(([f, of, value]) => [f, `${key}.${keyOf(of)}`, value]);
 }
 
 function isSteps(value: unknown): value is readonly MicroOperation[] {

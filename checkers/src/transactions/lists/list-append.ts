@@ -7,6 +7,7 @@ import { components } from '../graph/components.ts';
 import { explainCycle, listReason, precedences, witnessesOf } from '../graph/explain.ts';
 import { partialViews } from './atomic-reads.ts';
 import { transactionsOf, contentsOf } from '../from-history.ts';
+import { addFutureReads } from '../future-reads.ts';
 import { internalAnomalies } from '../internal.ts';
 import {
   consistencyMap,
@@ -97,6 +98,7 @@ function judge(txns: Transactions, level: Level, budget: Budget, defersMap = fal
 
   listAnomalies(txns, writers, order, findings);
   internalAnomalies(txns, findings);
+  addFutureReads(txns, findings);
 
   const dependencies = dependenciesOf(txns, writers, order);
   const report = findCycles(dependencies);

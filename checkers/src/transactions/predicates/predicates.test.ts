@@ -4,7 +4,13 @@ import { runs } from '../../linearizable/testing/reference-comparison.ts';
 import { readHistory } from '../../history/format/read-history.ts';
 import type { History, Operation } from '../../history.ts';
 import { suggestChecker } from '../../named-checkers.ts';
-import { hasLegalOrder, historiesOf, verdictOn, type DrawnOperation } from '../../testing/drawn-histories.ts';
+import {
+  hasLegalOrder,
+  historiesOf,
+  prefixesOf,
+  verdictOn,
+  type DrawnOperation,
+} from '../../testing/drawn-histories.ts';
 import { tabulate } from '../../history/tabulate.ts';
 import { eventsOf } from '../../testing/events.ts';
 import { historyFromPicture } from '../../testing/history-from-picture.ts';
@@ -84,7 +90,10 @@ test.each([
       if (reason?.startsWith('no successful transaction read')) return;
       seen.push(anomalies[0]?.kind === 'phantom' ? 'phantom' : String(valid));
       const others = [...history].filter(({ f }) => f !== 'init');
-      if (valid !== 'unknown') expect(valid).toBe(hasLegalOrder(others, initial ?? {}, step, isStrict));
+      const isLegal = (some: readonly Operation[]): boolean =>
+        hasLegalOrder(some, initial ?? {}, step, isStrict);
+      if (valid === true) expect(isLegal(others)).toBe(true);
+      if (valid === false) expect(prefixesOf(others).every(isLegal)).toBe(false);
     }),
     { numRuns: runs(500) },
   );
@@ -116,8 +125,9 @@ test('several tables with updates and deletes agree with brute force on each', (
   fc.assert(
     fc.property(twoTables, (histories) => {
       const { valid } = verdictOn(predicates(), together(histories));
-      const isValid = histories.every((history) => hasLegalOrder([...history], {}, step, false));
-      expect([isValid, 'unknown']).toContain(valid);
+      const isLegal = (some: Iterable<Operation>): boolean => hasLegalOrder(some, {}, step, false);
+      const judged = valid === false ? histories.flatMap(prefixesOf) : histories;
+      expect([judged.every(isLegal), 'unknown']).toContain(valid);
     }),
     { numRuns: runs(60) },
   );
@@ -187,6 +197,38 @@ test.for([
 ] as const)('a transaction that %s violates every level', ([, kind, history]) => {
   for (const level of LEVELS)
     expect(verdictOn(predicates({ level }), history).anomalies, level).toMatchObject([{ kind }]);
+});
+
+test('a row of init must be found at every level, unless a transaction may have deleted it', () => {
+  const valid = (deleter: string) => {
+    const history = historyFromPicture(`
+      A |─ init {"a":1,"b":2} ─| |─ txn [["delete","a"]] → [["delete","a"]] ─${deleter}
+      B                                                                         |─ txn [["rp",true,null]] → [["rp",true,{"b":2}]] ─|`);
+    return verdictOn(predicates({ level: 'read committed' }), history).valid;
+  };
+  expect([valid('|'), valid('✗')]).toEqual([true, false]);
+});
+
+test('repeatable read forbids that a row is deleted between two selects', () => {
+  const history = inTurn([INSERT], [['delete', 'a']], [evenRows({ a: 2 }), evenRows({})]);
+  expect(verdictOn(predicates({ level: 'repeatable read' }), history).anomalies).toMatchObject([
+    { kind: 'missing row' },
+  ]);
+  const weaker = verdictOn(predicates({ level: 'read committed' }), history) as TransactionVerdict;
+  expect([weaker.valid, weaker.levels['repeatable read']]).toEqual([true, 'unknown']);
+});
+
+test('read atomic forbids that a select returns one of the two inserts of a transaction', () => {
+  const history = inTurn([INSERT, ['insert', 'b', 4]], [evenRows({ a: 2 })]);
+  expect(verdictOn(predicates({ level: 'read atomic' }), history).valid).toBe(false);
+  expect(verdictOn(predicates({ level: 'read committed' }), history).valid).toBe(true);
+});
+
+test('a select cannot see an insert or a delete that began after it had ended', () => {
+  for (const level of LEVELS)
+    expect(verdictOn(predicates({ level }), inTurn([evenRows({ a: 2 })], [INSERT])).valid, level).toBe(false);
+  const history = inTurn([INSERT, ['insert', 'b', 4]], [evenRows({ b: 4 })], [['delete', 'a']]);
+  expect(verdictOn(predicates(), history).valid).toBe(false);
 });
 
 test('read committed lets a row come and go during a transaction, as on a replica that catches up', () => {

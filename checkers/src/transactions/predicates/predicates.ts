@@ -32,7 +32,7 @@ import {
   type Rows,
   type RowTransaction,
 } from './steps.ts';
-import { anomaliesWithinTransactions } from './within-transaction.ts';
+import { anomaliesWithinTransactions, ISOLATIONS, type Isolation } from './within-transaction.ts';
 import { strongestLevel } from '../supported-steps.ts';
 import { decode } from '../../history/values.ts';
 import {
@@ -57,7 +57,7 @@ import { printed } from '../../phrases.ts';
  *
  * A select also tells something about each row that it did not return: that row did not match (Adya 1999, section 4.4; Elle's
  * `closed-predicate`). Both kinds of facts become reads of registers, which {@link checkRwRegister} judges. Repeatable read, and the
- * levels below parallel snapshot isolation, allow phantoms, so only the returned rows count for them, and what
+ * levels below read atomic, allow phantoms, so only the returned rows count for them, and what
  * {@link anomaliesWithinTransactions} finds. The default level is serializable.
  * The number of reads is that of the selects times that of the rows in their table.
  *
@@ -72,7 +72,7 @@ export function predicates({ level = 'serializable' }: TransactionOptions = {}):
     needsCoordination: needsCoordination(level),
     operations: ['init', 'txn'],
     excusable: 'all',
-    suggestedBy: ({ input, values }) => input.some((code) => hasSelect(decode(code, values))),
+    suggestedBy: ({ input, values }) => input.some((code) => hasRowStep(decode(code, values))),
     defaultLevel: strongestLevel,
     isSafety: true,
     check: (history, context) => ({ ...check(history, level, context), checker: name }),
@@ -103,21 +103,18 @@ function check(history: History, level: Level, context: CheckContext): Verdict {
     });
   const wrong = all.flatMap(wrongRows);
   if (wrong.length > 0) return violation(wrong, LEVELS);
-  const within = (readsUncommitted: boolean): Anomaly[] =>
-    [...byTable.values()].flatMap((users) => anomaliesWithinTransactions(users, readsUncommitted));
-  const ofCommitted = within(false);
-  if (ofCommitted.length > 0) {
-    const ofAny = within(true);
-    if (ofAny.length > 0) return violation(ofAny, LEVELS);
-    const refuted = LEVELS.filter((each) => each !== 'read uncommitted');
-    if (level !== 'read uncommitted') return violation(ofCommitted, refuted);
-    const verdict = checkTables(all, byTable, level, context);
-    return verdict.valid === true ? passAt(level, { ...UNKNOWN_LEVELS, [level]: 'proven' }) : verdict;
-  }
-  return checkTables(all, byTable, level, context);
+  const within = (isolation: Isolation): Anomaly[] =>
+    [...byTable.values()].flatMap((users) => anomaliesWithinTransactions(users, isolation));
+  if (within('repeatable read').length === 0) return checkTables(all, byTable, level, context);
+  // Each of these levels finds all anomalies of those before it.
+  const [weakest, anomalies] = ISOLATIONS.values()
+    .map((each) => [each, within(each)] as const)
+    .find(([, found]) => found.length > 0) as readonly [Isolation, Anomaly[]];
+  const refuted = LEVELS.filter((each) => implies(each, weakest));
+  if (refuted.includes(level)) return violation(anomalies, refuted);
+  const verdict = checkTables(all, byTable, level, context) as TransactionVerdict;
+  return verdict.valid === true ? provenOnly(verdict.levels, (each) => !refuted.includes(each)) : verdict;
 }
-
-const UNKNOWN_LEVELS = Object.fromEntries(LEVELS.map((each) => [each, 'unknown'])) as Consistency;
 
 /** Judges the transactions as those of registers, see {@link asRegisters}. */
 function checkTables(
@@ -135,8 +132,9 @@ function checkTables(
       reason: whyUnknown({ limit, after: `0 of ${all.length} transactions`, advice }),
     });
   }
+  const database = { tables, callTime: Float64Array.from(all, ({ operation }) => operation.callTime) };
   const together = (some: readonly RowTransaction[]): TransactionVerdict =>
-    judgeTogether(some, all, tables, level, context);
+    judgeTogether(some, all, database, level, context);
   const facts = { transactions: all.length, tables: tables.size };
   // Unless rows change, the source of each read is known.
   const changesRows = all.some(({ steps }) => steps.some(([f]) => f === 'w' || f === 'delete'));
@@ -144,7 +142,7 @@ function checkTables(
   const guessed = (some: readonly RowTransaction[]): TransactionVerdict | undefined => {
     const withMissing = forbidsPhantoms(level);
     const { valid, levels, isMapDeferred } = checkRwRegister(
-      asRegisters(some, tables, withMissing, likelySources(some)),
+      asRegisters(some, database, withMissing, likelySources(some)),
       { level },
       context,
     );
@@ -177,12 +175,12 @@ function withFacts(verdict: TransactionVerdict, facts: Verdict['facts']): Transa
 function judgeTogether(
   some: readonly RowTransaction[],
   all: readonly RowTransaction[],
-  tables: ReadonlyMap<unknown, Table>,
+  database: Database,
   level: Level,
   context: CheckContext,
 ): TransactionVerdict {
   const judge = (withMissing: boolean, limits: CheckContext): TransactionVerdict =>
-    checkRwRegister(asRegisters(some, tables, withMissing), { level }, limits);
+    checkRwRegister(asRegisters(some, database, withMissing), { level }, limits);
   // The reads that decide the requested level come first. The others only name an anomaly and complete the map.
   const began = context.now();
   const first = judge(forbidsPhantoms(level), context);
@@ -218,7 +216,7 @@ function judgeTogether(
 }
 
 function forbidsPhantoms(level: Level): boolean {
-  return level !== 'repeatable read' && implies(level, 'parallel snapshot isolation');
+  return level !== 'repeatable read' && implies(level, 'read atomic');
 }
 
 function wrongRows({ operation, steps }: RowTransaction): Anomaly[] {
@@ -230,6 +228,12 @@ function wrongRows({ operation, steps }: RowTransaction): Anomaly[] {
     const explanation = phrase`${asTransaction(operation.id)} selected ${describePredicate(predicate)} and got ${wrong[0]}, whose value is ${printed(wrong[1])}.`;
     return anomaly('wrong row', [operation], explanation);
   });
+}
+
+/** The tables by their keys, and the time of each call by the id of its operation. */
+interface Database {
+  readonly tables: ReadonlyMap<unknown, Table>;
+  readonly callTime: Float64Array;
 }
 
 interface Table {
@@ -273,14 +277,14 @@ function tableOf(users: readonly RowTransaction[]): Table {
  */
 function asRegisters(
   all: readonly RowTransaction[],
-  tables: ReadonlyMap<unknown, Table>,
+  { tables, callTime }: Database,
   withMissing: boolean,
   sources?: Sources,
 ): Transactions {
   const builder = new TransactionsBuilder();
   for (const transaction of all) {
     const { operation, steps } = transaction;
-    const { id, session, f: kind, key, outcome, call, callTime } = operation;
+    const { id, session, f: kind, key, outcome, call } = operation;
     const table = tables.get(key) as Table;
     const register = (row: unknown): string => (key === undefined ? String(row) : `${key}.${String(row)}`);
     const view = (row: unknown, predicate: Predicate): string =>
@@ -315,7 +319,7 @@ function asRegisters(
       id,
       session,
       outcome === 'ok' ? OK : outcome === 'fail' ? FAIL : INFO,
-      callTime === UNKNOWN_CALL_TIME ? undefined : call,
+      callTime[id] === UNKNOWN_CALL_TIME ? undefined : call,
       Number.isFinite(operation.return) ? operation.return : undefined,
     );
     // Every transaction reads from `init`, so that it comes later at every level.
@@ -328,7 +332,7 @@ function asRegisters(
       else builder.read(register(subject), value ?? source(subject, true, step));
     }
   }
-  return builder.finish();
+  return { ...builder.finish(), callTime };
 }
 
 /** An anomaly of the registers that depends on a row which a select did not return, in the words of the transactions. */
@@ -360,6 +364,10 @@ function missedRow({ from, to, kind }: Precedence, all: readonly RowTransaction[
   return undefined;
 }
 
-function hasSelect(steps: unknown): boolean {
-  return Array.isArray(steps) && steps.some((step) => Array.isArray(step) && step[0] === 'rp');
+/** Whether a transaction has a step that those on registers and lists lack. */
+function hasRowStep(steps: unknown): boolean {
+  return (
+    Array.isArray(steps) &&
+    steps.some((step) => Array.isArray(step) && ['rp', 'insert', 'delete'].includes(step[0]))
+  );
 }

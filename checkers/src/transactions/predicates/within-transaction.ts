@@ -2,7 +2,7 @@
  * # What a single transaction may find of a row
  *
  * The levels that allow phantoms let a select miss a row that another transaction inserts or changes meanwhile. They do not excuse
- * these two mistakes, which a transaction shows by itself:
+ * these mistakes, which a transaction shows by itself:
  *
  * ```
  *   insert a 2, select even values → {}               the select misses a write of its own transaction
@@ -10,7 +10,8 @@
  *   select → {a: 2}, read a → nothing, select → {a: 2}    a value that was written once cannot leave and come back
  * ```
  *
- * The last two are how an index shows that it lacks a row, or keeps a deleted one.
+ * The last two are how an index shows that it lacks a row, or keeps a deleted one. Every transaction counts as having found the rows
+ * of `init`. From repeatable read on, a row that a transaction has found must stay even if others delete it (P2 in Berenson et al., 1995).
  */
 import type { Anomaly } from '../../checker.ts';
 import type { Operation } from '../../history.ts';
@@ -19,6 +20,10 @@ import { anomaly } from '../../verdict-from.ts';
 import { describeStep, matches, type RowStep, type RowTransaction } from './steps.ts';
 import { phrase, asTransaction, asKey } from '../../phrase.ts';
 import { printed } from '../../phrases.ts';
+
+/** The levels that differ in what a transaction may find, the weakest first. */
+export const ISOLATIONS = ['read uncommitted', 'read committed', 'repeatable read'] as const;
+export type Isolation = (typeof ISOLATIONS)[number];
 
 /** A write of a row. `value` is `null` for a delete. */
 interface RowWrite {
@@ -34,14 +39,15 @@ interface Sighting {
 }
 
 /**
- * At most one anomaly for each successful transaction of a table. With `readsUncommitted`, transactions may see the writes of failed
+ * At most one anomaly for each successful transaction of a table. At read uncommitted, transactions may see the writes of failed
  * ones, so the rows that such transactions wrote are not judged. Takes time in the number of selects times the rows that their
  * transactions have used.
  */
 export function anomaliesWithinTransactions(
   table: readonly RowTransaction[],
-  readsUncommitted: boolean,
+  isolation: Isolation,
 ): Anomaly[] {
+  const readsUncommitted = isolation === 'read uncommitted';
   const writes = new Map<string, RowWrite[]>();
   for (const { operation, steps } of table)
     for (const [f, row, value = null] of steps) {
@@ -51,9 +57,17 @@ export function anomaliesWithinTransactions(
     }
   for (const [row, all] of readsUncommitted ? writes : [])
     if (all.some(({ operation }) => operation.outcome !== 'ok')) writes.delete(row);
+  const initial = [...writes].flatMap(([row, all]) =>
+    all
+      .filter(({ operation }) => operation.f === 'init' && operation.outcome === 'ok')
+      .map((write) => ({ row, ...write })),
+  );
   return table.flatMap((transaction) =>
     transaction.operation.outcome === 'ok'
-      ? (missedOwnWrite(transaction) ?? missingRow(transaction, writes) ?? [])
+      ? (missedOwnWrite(transaction) ??
+        missingRow(transaction, writes, isolation) ??
+        missingInitialRow(transaction, initial, writes) ??
+        [])
       : [],
   );
 }
@@ -86,9 +100,33 @@ function missedOwnWrite({ operation, steps }: RowTransaction): Anomaly | undefin
   return undefined;
 }
 
+/** Whether a write can be the reason why a step of a transaction did not return its row. */
+function mayHide(write: RowWrite, step: RowStep, reader: Operation): boolean {
+  // A transaction that began after the reader had ended cannot have changed what that found.
+  const isLater = write.operation.call > reader.return && write.operation.callTime > reader.callTime;
+  return !isLater && !matches(step[0] === 'rp' ? step[1] : true, write.value);
+}
+
+/** A row of `init` that a step did not return, although nothing can have deleted or changed it. */
+function missingInitialRow(
+  { operation, steps }: RowTransaction,
+  initial: readonly (RowWrite & { readonly row: string })[],
+  writes: ReadonlyMap<string, readonly RowWrite[]>,
+): Anomaly | undefined {
+  for (const step of steps)
+    for (const { row, value, operation: init } of initial) {
+      if (!misses(step, row, value) || writes.get(row)?.some((write) => mayHide(write, step, operation)))
+        continue;
+      const explanation = phrase`${asTransaction(operation.id)}: ${describeStep(step)}. It did not get ${asKey(row)}, although that row had the value ${printed(value)} from the beginning, and no transaction had deleted or changed it.`;
+      return { ...anomaly('missing row', [operation, init], explanation), impossible: operation.id };
+    }
+  return undefined;
+}
+
 function missingRow(
   { operation, steps }: RowTransaction,
   writes: ReadonlyMap<string, readonly RowWrite[]>,
+  isolation: Isolation,
 ): Anomaly | undefined {
   const sightings = new Map<string, Sighting>();
   const written = new Set<string>();
@@ -115,13 +153,10 @@ function missingRow(
       const source = misses(step, row, sighting.value) ? sourceOf(row, sighting.value) : undefined;
       if (!source) continue;
       sighting.missedBy ??= step;
-      const mayHide = (write: RowWrite): boolean =>
-        write.operation !== operation &&
-        !matches(step[0] === 'rp' ? step[1] : true, write.value) &&
-        // A transaction that began after this one had ended cannot have changed what it found.
-        !(write.operation.call > operation.return && write.operation.callTime > operation.callTime);
-      if (!writes.get(row)?.some(mayHide))
+      if (!writes.get(row)?.some((write) => write.operation !== operation && mayHide(write, step, operation)))
         return report(row, source, [sighting.by, step], 'no transaction had deleted or changed it');
+      if (isolation === 'repeatable read')
+        return report(row, source, [sighting.by, step], 'this level requires that a row can be read again');
     }
     for (const [row, value] of rowsFoundBy(step)) {
       const before = sightings.get(row);

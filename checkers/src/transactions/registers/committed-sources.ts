@@ -43,6 +43,9 @@ export function committedSources(open: OpenReads, family: Family): CommittedSour
       }
     }
   }
+  // The reads that ended last can have seen the most writes.
+  for (const reads of waitingReads)
+    reads?.sort((a, b) => txns.return[transactionOf[a]] - txns.return[transactionOf[b]]);
   const ready = Array.from(open.order).filter((t) => outcome[t] !== FAIL && missing[t] === 0);
   const release = (t: number): void => void (--missing[t] === 0 && ready.push(t));
   const isDone = new Uint8Array(txns.length);
@@ -62,8 +65,8 @@ export function committedSources(open: OpenReads, family: Family): CommittedSour
     for (let m = start[t]; m < start[t + 1]; m++) {
       const reads = kind[m] === WRITE && value[m] !== INITIAL ? waitingReads[value[m]] : undefined;
       if (!reads || lastWriteTo(txns, t, key[m]) !== m) continue;
-      waitingReads[value[m]] = undefined;
-      for (const read of reads) {
+      while (reads.length > 0 && open.canHaveSeen(reads[reads.length - 1], m)) {
+        const read = reads.pop() as number;
         sources[read] = m;
         release(transactionOf[read]);
       }

@@ -3,6 +3,7 @@ import { FAIL } from '../../history/outcome-codes.ts';
 import { mapKey } from '../../history/values.ts';
 import { APPEND, INITIAL, LIST, OPEN, READ, WRITE } from '../columns.ts';
 import type { Transactions } from '../columns.ts';
+import { isInFuture } from '../future-reads.ts';
 import { implies, LEVELS } from '../levels.ts';
 import type { Consistency, Level } from '../levels.ts';
 import { outOfTime, summary } from '../verdict.ts';
@@ -136,7 +137,9 @@ function separateInitialWrites(txns: Transactions): {
         continue;
       }
       const returned = txns.return[t] === OPEN ? Infinity : txns.return[t];
-      const others = candidates.filter(({ transaction }) => transaction !== t);
+      const others = candidates.filter(
+        ({ transaction }) => transaction !== t && !isInFuture(txns, transaction, t),
+      );
       const later = others.findIndex(({ transaction }) => position(transaction) > returned);
       const past = others.slice(0, later < 0 ? undefined : later).toReversed();
       const future = later < 0 ? [] : others.slice(later);

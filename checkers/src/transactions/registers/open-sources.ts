@@ -38,9 +38,6 @@ import { withRemark } from '../../phrase.ts';
 /** Checks a history in which each version has one writer. */
 type CheckUnique = (txns: Transactions) => TransactionVerdict;
 
-/** The history as {@link OpenReads} needs it for isolation levels, which allow a read of what is written later. */
-const openReadsOf = (txns: Transactions): OpenReads => new OpenReads({ ...txns, callTime: undefined });
-
 function withChosenSources(
   open: OpenReads,
   { timed, callTime }: Transactions,
@@ -73,7 +70,7 @@ export function decideReadCommitted(
 ): TransactionVerdict | undefined {
   const { family } = requirementOf(level);
   if (family === 'realtime' && !txns.timed) return undefined;
-  const open = openReadsOf(txns);
+  const open = new OpenReads(txns);
   const { sources, isValid } = committedSources(open, family);
   const verdict = check(withChosenSources(open, txns, sources));
   if (verdict.valid === true)
@@ -104,7 +101,7 @@ export function decideWithDeletes(
   check: CheckUnique,
   context: CheckContext | undefined,
 ): TransactionVerdict | undefined {
-  const open = openReadsOf(txns);
+  const open = new OpenReads(txns);
   const certain = withChosenSources(open, txns, open.certain);
   const required = requirementOf(level);
   const snapshot = required.class !== 'any';
@@ -168,7 +165,7 @@ function hasOrder(
   };
   const guesser = byOrder(relaxed.order);
   const model = { name, check, isCausal: false, guesser, shortestWindow: SHORTEST_WINDOW };
-  return judgeSources({ ...txns, callTime: undefined }, model, context).valid === true;
+  return judgeSources(txns, model, context).valid === true;
 }
 
 /** An order as moves, of which `2t` starts transaction `t` and `2t + 1` commits it. */

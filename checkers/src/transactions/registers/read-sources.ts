@@ -2,6 +2,7 @@ import { FAIL, OK } from '../../history/outcome-codes.ts';
 import { INITIAL, READ, UNREAD, WRITE } from '../columns.ts';
 import type { Transactions } from '../columns.ts';
 import { estimatedPositions } from '../estimated-order.ts';
+import { isInFuture } from '../future-reads.ts';
 import { lastWriteTo } from './register-reads.ts';
 import type { Writers } from '../writers.ts';
 
@@ -82,7 +83,7 @@ export function readSources(txns: Transactions, writers: Writers): ReadSources {
         return gap >= 0 ? gap : txns.length * 4 - gap;
       };
       const candidates = (finalWrites.get(v) ?? [])
-        .filter(({ transaction }) => transaction !== t)
+        .filter(({ transaction }) => transaction !== t && !isInFuture(txns, transaction, t))
         .toSorted((a, b) => distance(a) - distance(b));
       reads.push({
         transaction: t,

@@ -4,8 +4,10 @@ import { findCycles, nameCycle, type CycleAnomaly, type CycleReport } from '../g
 import { extentsOfTransactions, withExtentsOfSteps } from '../extents.ts';
 import { requirementsOf, Findings, findingsAsAnomalies } from '../findings.ts';
 import { transactionsOf } from '../from-history.ts';
+import { addFutureReads } from '../future-reads.ts';
 import { RW, WW } from '../graph/graph.ts';
 import { internalAnomalies } from '../internal.ts';
+import { withCertainSources } from '../../sources/judge-sources.ts';
 import { checkWithin } from '../../causal/causal.ts';
 import {
   consistencyMap,
@@ -21,6 +23,7 @@ import {
   needsCoordination,
 } from '../levels.ts';
 import { judgeRegisters, listsAsValues } from './initial-writes.ts';
+import { allowingIdleDeletes } from './later-deletes.ts';
 import { decideReadCommitted, decideWithDeletes } from './open-sources.ts';
 import { writersOf } from '../writers.ts';
 import { cycleRequirements, type TransactionOptions } from '../lists/list-append.ts';
@@ -90,6 +93,17 @@ export function checkRwRegister(
   context?: CheckContext,
 ): TransactionVerdict {
   const { level = 'serializable' } = options;
+  const { family, class: forbidden } = requirementOf(level);
+  const check = (part: Transactions): TransactionVerdict => checkWithSources(part, level, context);
+  // Only a serial order without real time can need a later delete before a read.
+  return forbidden === 'any' && family !== 'realtime' ? allowingIdleDeletes(txns, check) : check(txns);
+}
+
+function checkWithSources(
+  txns: Transactions,
+  level: Level,
+  context: CheckContext | undefined,
+): TransactionVerdict {
   const check = (registers: Transactions): TransactionVerdict => checkLevel(registers, level, context);
   const began = context?.now() ?? 0;
   const decided = decideOpenSources(listsAsValues(txns), level, context);
@@ -196,11 +210,13 @@ function judge(
 ): string | undefined {
   if (hasLists(txns)) return HAS_LISTS;
   internalAnomalies(txns, findings);
+  addFutureReads(txns, findings);
   const analysis = analyseRegisters(txns, findings);
   if (analysis.reads.reads === 0) return NO_READS;
   results.facts['chains of versions'] = analysis.versions.chains;
   if (analysis.writers.ambiguities > 0) {
     findCertainCycles(analysis, results);
+    if (level in AXIOMS) refuteByCertainReads(txns, level as AtomicLevel, results, budget);
     return judgeRepeatedValues(analysis, level, findings, results, budget);
   }
   return judgeUniqueValues(analysis, level, findings, results, budget, defersMap);
@@ -378,6 +394,19 @@ type AtomicLevel = keyof typeof AXIOMS;
 
 function checkAxioms(txns: Transactions, level: AtomicLevel, budget: Budget): Verdict {
   return checkWithin(withoutSessions(txns), { level: AXIOMS[level] }, budget);
+}
+
+/** If values repeat, the reads that have only one possible source may still violate the axioms of a level. */
+function refuteByCertainReads(
+  txns: Transactions,
+  level: AtomicLevel,
+  results: Results,
+  budget: Budget,
+): void {
+  const { valid, anomalies } = checkAxioms(withCertainSources(txns), level, budget);
+  if (valid !== false) return;
+  results.refuted.push(requirementOf(level));
+  results.anomalies.push(...anomalies.map((anomaly) => ({ ...anomaly, forbiddenBy: level })));
 }
 
 /** Decides the levels between read committed and parallel snapshot isolation. Lost updates are among the findings. */

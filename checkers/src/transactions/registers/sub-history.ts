@@ -35,7 +35,7 @@ function subHistoryOf(
       else builder.unread(key);
     }
   }
-  return builder.finish();
+  return { ...builder.finish(), callTime: txns.callTime };
 }
 
 /** The same, without what reads reveal about versions that an excluded transaction wrote. */

@@ -1,0 +1,68 @@
+/**
+ * # Reads of the future
+ *
+ * Many models are defined without real time, so that a read may be ordered after a write that began only when the read had ended. No
+ * system can return what it has not been given yet. Every model therefore forbids this, if the history has a clock.
+ */
+import { FAIL, OK } from '../history/outcome-codes.ts';
+import { phrase } from '../phrase.ts';
+import { keyName, nameOf, valueName } from './anomaly-phrases.ts';
+import { APPEND, hasClock, INITIAL, LIST, READ, transactionOf, WRITE, type Transactions } from './columns.ts';
+import type { Findings } from './findings.ts';
+
+/** The advice that ends the explanation of such a read. */
+export const CLOCKS_ADVICE =
+  'If the times in this history come from clocks that disagree, check it without them.';
+
+/** Whether `writer` began after `reader` had ended, so that `reader` cannot have seen it. Always false without a clock, see {@link hasClock}. */
+export function isInFuture(txns: Transactions, writer: number, reader: number): boolean {
+  return txns.call[writer] > txns.return[reader] && txns.timed && hasClock(txns);
+}
+
+/**
+ * Finds the transactions that returned a value, or an element of a list, although every write of it began after they had ended. For each,
+ * it returns the first such step, and the step that wrote the value first. Linear in the size of the columns.
+ */
+export function* findFutureReads(txns: Transactions): Generator<readonly [read: number, write: number]> {
+  const { start, kind, value, size, elements, outcome, call } = txns;
+  if (!txns.timed || !hasClock(txns)) return;
+  const firstCall = new Int32Array(txns.versions).fill(-1);
+  const firstWrite = new Int32Array(txns.versions);
+  for (let t = 0; t < txns.length; t++)
+    for (let m = start[t]; m < start[t + 1] && outcome[t] !== FAIL; m++) {
+      if (kind[m] !== WRITE && kind[m] !== APPEND) continue;
+      if (firstCall[value[m]] >= 0 && firstCall[value[m]] <= call[t]) continue;
+      firstWrite[value[m]] = m;
+      firstCall[value[m]] = call[t];
+    }
+  // For each position in `elements`, 1 + the element up to it that was appended last. Lists share their prefixes, and so these results.
+  const newest = new Int32Array(elements.length);
+  const newestIn = (m: number): number => {
+    const [from, to] = [value[m], value[m] + size[m]];
+    let i = to;
+    while (i > from && newest[i - 1] === 0) i--;
+    for (; i < to; i++)
+      newest[i] =
+        i > from && firstCall[newest[i - 1] - 1] >= firstCall[elements[i]] ? newest[i - 1] : elements[i] + 1;
+    return to > from ? newest[to - 1] - 1 : INITIAL;
+  };
+  for (let t = 0; t < txns.length; t++)
+    for (let m = start[t]; m < start[t + 1] && outcome[t] === OK; m++) {
+      const version = kind[m] === LIST ? newestIn(m) : kind[m] === READ ? value[m] : INITIAL;
+      if (version === INITIAL || firstCall[version] <= txns.return[t]) continue;
+      yield [m, firstWrite[version]];
+      break;
+    }
+}
+
+/** Adds the reads of the future as findings that every isolation level forbids. */
+export function addFutureReads(txns: Transactions, findings: Findings): void {
+  for (const [read, write] of findFutureReads(txns)) {
+    const [reader, writer, key] = [transactionOf(txns, read), transactionOf(txns, write), txns.key[read]];
+    findings.add(
+      { kind: 'future read', class: 'dirty write', key, transactions: [reader, writer] },
+      () =>
+        phrase`${nameOf(txns, reader)} found ${valueName(txns, txns.value[write])} in ${keyName(txns, key)}, but ${nameOf(txns, writer)}, which wrote it, began only after that transaction had ended. ${CLOCKS_ADVICE}`,
+    );
+  }
+}
