@@ -5,6 +5,7 @@ import { checkersOf, SESSION_MODELS, type ModelName } from '../consistency-model
 import type { History } from '../history.ts';
 import { tabulate } from '../history/tabulate.ts';
 import { runs, unlimited } from '../linearizable/testing/reference-comparison.ts';
+import { historyFromPicture } from '../testing/history-from-picture.ts';
 import { seededRandom } from '../testing/seeded-random.ts';
 import { SESSION_GUARANTEES, type SessionGuarantee } from './guarantees.ts';
 import { sessions } from './sessions.ts';
@@ -62,7 +63,10 @@ test.for<readonly [string, ...string[]]>([
   ['A add x 1, A remove x 1, A read x [1]', 'read-your-writes'],
   ['A add x 1, A read x [], B remove x 1', 'read-your-writes'],
   ['A add x 1, B remove x 1, C read x [1], C read x [], C read x [1]', 'monotonic-reads'],
+  ['A add x 1, A remove x 1, A add x 2, B read x [1,2]', 'monotonic-writes'],
+  ['A add x 1, A add x 2, B read x [2], C remove x 1', 'monotonic-writes'],
   ['A add x 1, A read x [1,7]', ...SINGLE],
+  ['A add x 1, A read x [1,1]', ...SINGLE],
   ['A add! x 1, B read x [1]', ...SINGLE],
   ['B read x [1], A add x 1', ...SINGLE],
   ['A add x 1, B read x [], A read x [1], B read x [1]'],
@@ -88,9 +92,53 @@ test.for<readonly [string, ...string[]]>([
   expect(verdictOf('causal', history).valid).toBe(broken.length === 0);
 });
 
-test('only sequential consistency forbids that two sessions each miss the other’s addition', () => {
-  const history = parse('A add x 1, B add x 2, A read x [1], B read x [2]');
+test.for([
+  'A add x 1, B add x 2, A read x [1], B read x [2]',
+  'A add x 1, A read x [1], B add x 2, B read x [2]',
+])('only sequential consistency forbids that two sessions each miss the other’s addition: %s', (text) => {
+  const history = parse(text);
   expect(SESSION_MODELS.filter((model) => verdictOf(model, history).valid !== true)).toEqual(['sequential']);
+});
+
+test('a removal depends on the addition that its session has read', () => {
+  const history = parse('A add x 1, B read x [1], B remove x 1, B add x 2, C read x [1,2]');
+  expect(verdictOf('causal', history).valid).toBe(false);
+});
+
+test.for(['A add x 1, B add x 2, C read x 1, D read x 2', 'A add x 1, B add y 1, A read y 0, B read x 0'])(
+  'only sequential consistency forbids the sums of %s',
+  (text) => {
+    expect(SESSION_MODELS.filter((model) => verdictOf(model, parse(text)).valid === false)).toEqual([
+      'sequential',
+    ]);
+  },
+);
+
+test('counters are sequential exactly if the same additions to sets are', () => {
+  fc.assert(
+    fc.property(fc.nat(), (seed) => {
+      const ofSet = replicated('set', SESSION_GUARANTEES, seed, 12).flatMap((action) =>
+        action.type ? [] : { ...action, node: undefined },
+      );
+      const [expected, found] = [ofSet, asCounter(ofSet)].map(
+        (actions) => verdictOf('sequential', historyOf(actions)).valid,
+      );
+      expect(found === false).toBe(expected === false);
+    }),
+    { numRuns: runs(100) },
+  );
+});
+
+test('the result of an increment counts as a read', () => {
+  const increments = (second: string) =>
+    historyFromPicture(`
+      A |─ increment → 1 ─|
+      ${second}                     |─ increment → 1 ─|`);
+  expect(verdictOf('sequential', increments('B')).valid).toBe(false);
+  expect(verdictOf('causal', increments('B')).valid).toBe(true);
+  expect(
+    verdictOf('read-your-writes', historyFromPicture('A |─ increment → 1 ─| |─ increment → 1 ─|')).valid,
+  ).toBe(false);
 });
 
 test('a counter that lacks an addition since the session’s last read violates two guarantees together', () => {
@@ -182,6 +230,14 @@ function replicated(
   });
 }
 
+/** The same actions on counters, whose sums show all their additions. */
+function asCounter(ofSets: readonly Action[]): Action[] {
+  return ofSets.map(({ value, ...action }) => ({
+    ...action,
+    value: [value as number | number[]].flat().reduce((sum, element) => sum + 2 ** element, 0),
+  }));
+}
+
 describe.for(['set', 'set with removals', 'counter', 'counter with decreases'] as const)(
   'a replicated %s',
   (kind) => {
@@ -234,11 +290,7 @@ test('a counter whose sums show all their additions gets the verdict of the same
       (seed, kept, model) => {
         // Without nodes, no rollback of a set excuses anything.
         const ofSet = replicated('set', kept, seed, 14).map((action) => ({ ...action, node: undefined }));
-        const ofCounter = ofSet.map(({ value, ...action }) => ({
-          ...action,
-          value: [value as number | number[]].flat().reduce((sum, element) => sum + 2 ** element, 0),
-        }));
-        const [expected, found] = [ofSet, ofCounter].map(
+        const [expected, found] = [ofSet, asCounter(ofSet)].map(
           (actions) => verdictOf(model, historyOf(actions)).valid,
         );
         expect(found === false).toBe(expected === false);

@@ -14,7 +14,7 @@
 import type { Anomaly } from '../checker.ts';
 import { decimalSum } from '../decimal-sum.ts';
 import type { Key, Operation } from '../history.ts';
-import { amountOf } from '../linearizable/models/counter.ts';
+import { amountOf, valueReturned } from '../linearizable/models/counter.ts';
 import { joinNames } from '../phrases.ts';
 import { firstWhere } from '../tools/binary-search.ts';
 import type { Budget } from '../tools/budget.ts';
@@ -32,7 +32,8 @@ interface Access {
   readonly previousAddition: Access | undefined;
   /** 0 for a read. */
   readonly amount: number;
-  /** Present for a read. */
+  /** These are present for a read. */
+  readonly found?: number;
   sum?: Sum;
 }
 
@@ -73,12 +74,23 @@ export class Counters {
       const { f, key, input, outcome, session } = operation;
       if (outcome === 'fail' || (f === 'read' && outcome !== 'ok')) continue;
       if (!keys.has(key)) keys.set(key, keys.size);
-      const { previous, previousAddition } = last.get(session) ?? {};
       const counter = keys.get(key) as number;
-      const access = { operation, counter, previous, previousAddition, amount: amountOf(f, input) };
-      all.push(access);
-      if (outcome === 'ok')
-        last.set(session, { previous: access, previousAddition: f === 'read' ? previousAddition : access });
+      const [amount, returned] = [amountOf(f, input), valueReturned(operation)];
+      // An increment that returns the new value is an addition, followed by a read.
+      const steps = [
+        ...(f === 'read' ? [] : [{ amount }]),
+        ...(returned === undefined ? [] : [{ amount: 0, found: returned }]),
+      ];
+      for (const step of steps) {
+        const { previous, previousAddition } = last.get(session) ?? {};
+        const access = { operation, counter, previous, previousAddition, ...step };
+        all.push(access);
+        if (outcome === 'ok')
+          last.set(session, {
+            previous: access,
+            previousAddition: 'found' in step ? previousAddition : access,
+          });
+      }
     }
     for (const accesses of groupBy(all, ({ counter }) => counter).values()) addSums(accesses, hasClock);
     const reads = all.filter(({ sum }) => sum);
@@ -138,11 +150,11 @@ function addSums(accesses: readonly Access[], hasClock: boolean): void {
     decreases.push(decreases[i] + Math.min(amount, 0));
   }
   for (const read of accesses) {
-    const { f, output, return: end } = read.operation;
-    if (f !== 'read') continue;
+    const end = read.operation.return;
+    if (read.found === undefined) continue;
     const begun = firstWhere(0, additions.length, (i) => hasClock && additions[i].operation.call > end);
     const latest = additions.slice(Math.max(0, begun - EXAMINED), begun);
-    read.sum = sumOf((output ?? 0) as number, increases[begun], decreases[begun], latest);
+    read.sum = sumOf(read.found, increases[begun], decreases[begun], latest);
   }
 }
 
@@ -272,7 +284,7 @@ class View {
     return {
       kind: 'missed addition',
       ...(operation.key !== undefined && { key: operation.key }),
-      operations: ids.toSorted((a, b) => a - b),
+      operations: [...new Set(ids)].toSorted((a, b) => a - b),
       impossible: operation.id,
       summary,
       explanation: `${summary} ${rule}`,

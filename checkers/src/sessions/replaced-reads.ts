@@ -10,6 +10,7 @@
  *   session B at n2                               |─ read → 1 ─|      violates read your writes
  * ```
  *
+ * A compare-and-set, or a transaction that reads the key first, is also ordered after the value that it has read.
  * `convergence` assumes the same order. Writes at different nodes remain concurrent, even if one ended before the other began.
  */
 import { readPhrase, writePhrase } from '../causal/chain/phrases.ts';
@@ -139,6 +140,10 @@ class Register {
     const [node, call] = [this.#nodeOf(by.write), this.#callOf(by.write)];
     if (source === INITIAL || (this.#nodeOf(source) === node && this.#returnOf(source) < call))
       return { source, by };
+    const { transactionOf, certain, txns } = this.#open;
+    for (let m = txns.start[transactionOf[by.write]]; m < by.write; m++)
+      if (txns.kind[m] === READ && certain[m] === source && txns.outcome[transactionOf[m]] === OK)
+        return { source, by, shownBy: m };
     const shownBy = this.#shownBy(source, node);
     if (shownBy === undefined || this.#returnOf(shownBy) > call) return undefined;
     // If the last writer wins by clocks that disagree, a write may lose at its own node. That wrongs only its own session.

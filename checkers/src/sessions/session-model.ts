@@ -1,7 +1,7 @@
 /** What the checkers of sequential consistency, causal consistency and the session guarantees have in common. */
 import { combine, type CheckContext, type Verdict } from '../checker.ts';
-import { atLeast, extent } from '../extent.ts';
-import type { History, UntypedOperations } from '../history.ts';
+import { atLeast, extent, extentOfExamples } from '../extent.ts';
+import type { History, Operation, UntypedOperations } from '../history.ts';
 import { unlessLinearizable, type Names } from '../sources/linearizable.ts';
 import { Budget, whyUnknown, withinBudget } from '../tools/budget.ts';
 import { hasClock, READ, type Transactions } from '../transactions/columns.ts';
@@ -9,11 +9,12 @@ import { transactionsOf } from '../transactions/from-history.ts';
 import { hasCollections, keysOfCounters } from '../transactions/supported-steps.ts';
 import { NO_READS } from '../transactions/verdict.ts';
 import { verdictFrom } from '../verdict-from.ts';
+import { sumsWithoutInterleaving } from '../sequential/counter-interleavings.ts';
 import { Counters } from './counters.ts';
 import { futureReads, type WrongReads } from './future-reads.ts';
 import { EFFECTS, hasDependencies, TOGETHER, WRITTEN, type SessionGuarantee } from './guarantees.ts';
 import { replacedReads } from './replaced-reads.ts';
-import { setsAsRegisters, UNNAMED_SET } from './sets.ts';
+import { duplicateElements, setsAsRegisters, UNNAMED_SET } from './sets.ts';
 
 export interface SessionModel extends Names {
   /** The session guarantees that the model implies, or each of its parts if it has several. */
@@ -118,8 +119,14 @@ function checkCollections(history: History, model: SessionModel, budget: Budget)
   const { check, checkGuarantees } = model;
   const all = [...history];
   const counters = keysOfCounters(history);
-  const options = { hasTotalOrder: !checkGuarantees, hasClock: hasClock(history) };
+  const options = {
+    guarantees: model.implies(model.name),
+    hasTotalOrder: !checkGuarantees,
+    hasClock: hasClock(history),
+  };
   const ofSets = all.filter(({ key }) => !counters.has(key));
+  const duplicates = duplicateElements(ofSets);
+  if (duplicates.count > 0) return unwritten(model, duplicates, history.length);
   const { together, separately } = setsAsRegisters(history, ofSets, options, budget);
   const ofCounters = all.filter(({ key }) => counters.has(key));
   const verdicts = [
@@ -128,6 +135,7 @@ function checkCollections(history: History, model: SessionModel, budget: Budget)
       ? [withRealTime(history, separately, model, checkGuarantees)]
       : []),
     ...(counters.size > 0 ? [checkCounters(new Counters(ofCounters, options.hasClock), model, budget)] : []),
+    ...(options.hasTotalOrder ? inNoOrder(ofCounters, model.name, budget) : []),
   ];
   const worst = [false, 'unknown', true].flatMap((valid) => verdicts.filter((each) => each.valid === valid));
   const verdict = withKeysOfSets(worst.at(0) ?? verdictFrom(model.name, { reason: NO_READS }), together);
@@ -142,6 +150,14 @@ function withKeysOfSets(verdict: Verdict, txns: Transactions): Verdict {
   });
   const parts = verdict.parts?.map((part) => withKeysOfSets(part, txns));
   return { ...verdict, anomalies, ...(parts && { parts }) };
+}
+
+/** The violation of a model that has one order of all operations, if a short search shows that the counters have none. */
+function inNoOrder(operations: readonly Operation[], name: string, budget: Budget): Verdict[] {
+  const found = sumsWithoutInterleaving(operations, budget);
+  if (!found) return [];
+  const extents = extentOfExamples([found], operations.length, 'operations');
+  return [verdictFrom(name, { anomalies: [found], extents })];
 }
 
 const NO_REVEALING_READS =

@@ -5,6 +5,7 @@ import { checkersOf, SESSION_MODELS } from '../consistency-models.ts';
 import type { History, HistoryEvent } from '../history.ts';
 import { tabulate } from '../history/tabulate.ts';
 import { runs, unlimited } from '../linearizable/testing/reference-comparison.ts';
+import { historyFromPicture } from '../testing/history-from-picture.ts';
 import { transactionsIn } from '../testing/transactions-in.ts';
 import { SESSION_GUARANTEES } from './guarantees.ts';
 import { checkSessions, GUARANTEES, sessions, type Guarantee } from './sessions.ts';
@@ -121,6 +122,14 @@ test('a read of a value that a node has replaced also violates the models that i
     'pram',
     'monotonic-reads',
   ]);
+});
+
+test('a compare-and-set follows the value that it has replaced, whichever node had written that', () => {
+  const history = historyFromPicture(`
+    n1 |─ write 1 ─|
+    n2               |─ cas [1,2] → true ─|
+    n3                                      |─ read → 2 ─| |─ read → 1 ─|`);
+  expect(verdictsOfAllModels(history)[SESSION_MODELS.indexOf('monotonic-reads')].valid).toBe(false);
 });
 
 test('every read of a value that a node has replaced is counted', () => {

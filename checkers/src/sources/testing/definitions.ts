@@ -234,7 +234,8 @@ export const respectsNodes =
           const wasRead =
             guarantees.includes('monotonic reads') && readsOf(write).some((read) => inSession(read, reader));
           const hasWon = readsOf(write).some(({ node }) => node === write.node);
-          return isBefore(source) ? isOwn || wasRead : wasShown && (isOwn || (wasRead && hasWon));
+          const isReplaced = isBefore(source) || readsOf(source).includes(write);
+          return isReplaced ? isOwn || wasRead : wasShown && (isOwn || (wasRead && hasWon));
         });
       }),
     );

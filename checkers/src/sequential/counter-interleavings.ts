@@ -1,0 +1,90 @@
+/**
+ * # Counters under sequential consistency
+ *
+ * Sequential consistency forbids more than the session guarantees. For example, all sessions must see the additions in one order:
+ *
+ * ```
+ *   A  add 1        C  read → 1
+ *   B  add 2        D  read → 2        each read alone is legal
+ * ```
+ *
+ * Additions commute, so the sums depend only on how far each session has come. The search visits these positions depth first. It is
+ * exponential in the number of sessions, and gives up after a fixed number of positions.
+ */
+import type { Anomaly } from '../checker.ts';
+import { decimalSum } from '../decimal-sum.ts';
+import type { Key, Operation } from '../history.ts';
+import { amountOf, valueReturned } from '../linearizable/models/counter.ts';
+import type { Budget } from '../tools/budget.ts';
+import { groupBy } from '../tools/groups.ts';
+import { minimise } from '../tools/minimise.ts';
+
+/** Longer histories are not searched. */
+const MAX_OPERATIONS = 200;
+const MAX_POSITIONS = 20_000;
+
+/** Operations on counters that no interleaving of their sessions explains. Each counter is searched by itself, and then all together. */
+export function sumsWithoutInterleaving(
+  operations: readonly Operation[],
+  budget: Budget,
+): Anomaly | undefined {
+  const all = operations.filter(({ f, outcome }) => outcome === 'ok' || (outcome === 'info' && f !== 'read'));
+  const counters = [...groupBy(all, ({ key }) => key).values()];
+  const isRefuted = (some: readonly Operation[]): boolean =>
+    some.length <= MAX_OPERATIONS && !mayHaveInterleaving(some, budget);
+  const part = [...counters, ...(counters.length > 1 ? [all] : [])].find(isRefuted);
+  if (!part) return undefined;
+  /** Some of the operations that returned a sum, with all additions to their counters. */
+  const withAdditions = (reads: readonly Operation[]): Operation[] =>
+    part.filter(
+      (each) => reads.includes(each) || (each.f !== 'read' && reads.some(({ key }) => key === each.key)),
+    );
+  const { members } = minimise(
+    part.filter((each) => valueReturned(each) !== undefined),
+    (reads) => (isRefuted(withAdditions(reads)) ? reads : undefined),
+    () => budget.isOver(),
+  );
+  const shown = withAdditions(members);
+  const sums = shown.flatMap((each) => {
+    const sum = valueReturned(each);
+    return sum === undefined ? [] : `session ${each.session} got ${sum} from ${each.key ?? 'the counter'}`;
+  });
+  return {
+    kind: 'not sequential',
+    operations: shown.map(({ id }) => id),
+    explanation: `No order of the additions that respects each session explains these sums: ${sums.join('; ')}.`,
+  };
+}
+
+/** False only if there is certainly no order. An addition of unknown outcome may take effect at any time, or never. */
+function mayHaveInterleaving(operations: readonly Operation[], budget: Budget): boolean {
+  const sessions = [...groupBy(operations, (each) => (each.outcome === 'ok' ? each.session : each)).values()];
+  const positions = sessions.map(() => 0);
+  const sums = new Map<Key | undefined, number>();
+  const visited = new Set<string>();
+  const search = (left: number): boolean => {
+    if (left === 0 || visited.size === MAX_POSITIONS) return true;
+    if (visited.size === visited.add(positions.join()).size) return false;
+    budget.step(sessions.length);
+    const moves = sessions.flatMap((session, s) => {
+      const next = session.at(positions[s]);
+      if (!next) return [];
+      const [before, returned] = [sums.get(next.key) ?? 0, valueReturned(next)];
+      const after = decimalSum(before + amountOf(next.f, next.input));
+      return returned === undefined || decimalSum(returned) === after ? { s, next, before, after } : [];
+    });
+    // A read that is legal now changes nothing, so no other move needs to be tried before it.
+    const read = moves.find(({ next }) => next.f === 'read');
+    return (read ? [read] : moves.sort((a, b) => a.next.call - b.next.call)).some(
+      ({ s, next, before, after }) => {
+        positions[s]++;
+        sums.set(next.key, after);
+        const isFound = search(left - Number(next.outcome === 'ok'));
+        positions[s]--;
+        sums.set(next.key, before);
+        return isFound;
+      },
+    );
+  };
+  return search(operations.filter(({ outcome }) => outcome === 'ok').length);
+}
