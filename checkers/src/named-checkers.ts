@@ -42,7 +42,10 @@ const CHECKERS: readonly MakeChecker[] = [
   ({ deltaMs } = {}) => redelivery({ withinMs: deltaMs }),
   () => totalQueue(),
   ({ level } = {}) =>
-    bank({ latest: level === undefined ? 'if decidable' : requirementOf(level).family === 'realtime' }),
+    bank({
+      latest: level === undefined ? 'if decidable' : requirementOf(level).family === 'realtime',
+      exactTransfers: true,
+    }),
   (options) => linearizable(models.mutex, options),
   (options) => linearizable(models.counter, options),
   (options) => linearizable(models.queue, options),

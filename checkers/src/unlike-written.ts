@@ -61,6 +61,19 @@ export function withNullForNothing(history: History): History {
   });
 }
 
+/**
+ * The first successful operation with one of these names that returned `false`, unless clients also wrote that value. Checkers take it
+ * for an update that took effect, although the answer may say that it did not. Linear.
+ */
+export function answeredWithFalse(history: History, names: readonly string[]): Operation | undefined {
+  const { f, input, output, outcome, values } = history;
+  const isNamed = history.names.map((name) => names.includes(name));
+  const findFalse = (column: Int32Array): number =>
+    f.findIndex((name, id) => isNamed[name] && outcome[id] === OK && decode(column[id], values) === false);
+  const id = values.includes(false) ? findFalse(output) : -1;
+  return id < 0 || findFalse(input) >= 0 ? undefined : history.operation(id);
+}
+
 /** The first read whose input names what to read, as a list or an object. Knossos repeats the output there. Linear. */
 export function readWithInput(history: History): MalformedOperation | undefined {
   const read = history.names.indexOf('read');

@@ -14,6 +14,7 @@ import {
 } from '../history/format/read-history.ts';
 import type { Source } from '../history/format/source.ts';
 import type { History, Mark } from '../history.ts';
+import { reportingSet } from '../linearizable/models/set.ts';
 import { print } from '../linearizable/models/print.ts';
 import { descriptionNamed, suggestChecker } from '../named-checkers.ts';
 import { asRegisters } from '../key-value.ts';
@@ -24,7 +25,7 @@ import type { CheckerDescription, MalformedOperation } from '../checker-descript
 import { descriptionOf } from '../define-checker.ts';
 import { checkersFor, modelsOfType, needsType } from './choose-checkers.ts';
 import { listOfModels } from './model-names.ts';
-import { unlikeWritten, withNullForNothing } from '../unlike-written.ts';
+import { answeredWithFalse, unlikeWritten, withNullForNothing } from '../unlike-written.ts';
 import { readContents } from './read-contents.ts';
 import type { MappedVerdict } from './describe-map.ts';
 import { UsageError } from './errors.ts';
@@ -91,6 +92,9 @@ const INITIAL_VALUE_MS = 5000;
 
 const INITIAL_ADVICE = ' (or name the initial value with --initial)';
 
+/** The updates for which the result `false` can only mean that they had no effect. */
+const REFUSABLE = ['write', 'put', 'set', 'append', 'enqueue', 'push', 'insert'];
+
 const VERDICTS = { true: 'pass', false: 'violation', unknown: 'undecided' } as const;
 
 /**
@@ -118,6 +122,24 @@ export async function checkFile(path: string, given: CheckFileOptions = {}): Pro
     contents,
     place,
   );
+  const refused = options.checker ? undefined : answeredWithFalse(recorded.history, REFUSABLE);
+  if (refused) {
+    const malformed = {
+      id: refused.id,
+      at: 'return',
+      expected: 'an update that succeeded',
+      found: false,
+    } as const;
+    reject(malformed, 'or the type fail if it was refused', history, contents, place);
+  }
+  const judgesChanges = checkers.some((checker) => descriptionOf(checker).id === reportingSet.name);
+  const ignored = judgesChanges
+    ? undefined
+    : answeredWithFalse(recorded.history, ['add', 'remove', 'delete']);
+  if (ignored)
+    onWarning(
+      `${escapeControls(file)}: ignored that ${ignored.f} returned false. If that means that it was refused, its type must be fail`,
+    );
   const verdicts: Verdict[] = [];
   const deferred: number[] = [];
   for (const [i, checker] of checkers.entries()) {

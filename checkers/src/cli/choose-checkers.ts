@@ -1,5 +1,5 @@
 /** From the words of `--model` and the operations of a history to the checkers. */
-import type { Checker } from '../checker.ts';
+import type { Checker, Verdict } from '../checker.ts';
 import {
   checkersOf,
   LEVEL_MODELS,
@@ -7,13 +7,17 @@ import {
   SESSION_MODELS,
   type ModelName,
 } from '../consistency-models.ts';
-import { descriptionOf } from '../define-checker.ts';
+import { defineChecker, descriptionOf } from '../define-checker.ts';
 import type { History } from '../history.ts';
-import { checkers, type NamedOptions } from '../named-checkers.ts';
+import { linearizable, type LinearizableOptions } from '../linearizable/linearizable.ts';
+import { reportingSet } from '../linearizable/models/set.ts';
+import { answeredWithFalse } from '../unlike-written.ts';
+import { checkers, descriptionNamed, type NamedOptions } from '../named-checkers.ts';
 import { implies, levelNamed, type Level } from '../transactions/levels.ts';
 
 const REGISTERS: readonly string[] = ['register', 'cas-register'];
 const TRANSACTIONS: readonly string[] = ['list-append', 'rw-register', 'linearizable-keys'];
+const COLLECTIONS: readonly string[] = ['set', 'set-full', 'counter', 'counter-bounds'];
 
 /** For a data type whose own checker decides something else: the checker of its linearizability, and that of its levels. */
 const LINEARIZABLE_AS: Readonly<Record<string, string>> = {
@@ -32,6 +36,7 @@ export function modelsOfType(type: string): readonly ModelName[] {
   if (REGISTERS.includes(type)) return MODEL_NAMES;
   if (TRANSACTIONS.includes(type) || type === 'append-list')
     return ['linearizable', ...SESSION_MODELS, ...LEVEL_MODELS];
+  if (COLLECTIONS.includes(type)) return ['linearizable', ...SESSION_MODELS, 'convergence'];
   if (type === 'predicates') return ['linearizable', ...LEVEL_MODELS];
   // Weaker levels allow lost updates or fractured reads, and so a wrong total.
   if (type === 'bank')
@@ -55,8 +60,11 @@ export function checkersFor(
   options: Omit<NamedOptions, 'level'>,
 ): readonly Checker[] {
   if (type === undefined) return checkersOf(models, options);
+  // A result of true alone may be a mere acknowledgement.
   const make = (name: string, level?: Level): Checker =>
-    checkers.get(name)?.({ ...options, level }) as Checker;
+    name === 'set' && answeredWithFalse(history, ['add', 'remove'])
+      ? ofReportingSet(options)
+      : (checkers.get(name)?.({ ...options, level }) as Checker);
   if (models.length === 0) return [make(type, descriptionOf(make(type)).defaultLevel?.(history))];
   const ofLevel = (level: Level): Checker => make(LEVELS_AS[type] ?? type, level);
   const others = models.filter((model) => model !== 'linearizable');
@@ -64,6 +72,19 @@ export function checkersFor(
     ...(others.length < models.length ? [make(LINEARIZABLE_AS[type] ?? type, 'strict serializable')] : []),
     ...checkersOf(others, { ...options, ofLevel }),
   ];
+}
+
+/** The linearizability of a {@link reportingSet}, which has the operations of a set. */
+function ofReportingSet(options: LinearizableOptions): Checker {
+  const checker = linearizable(reportingSet, options) as Checker;
+  return defineChecker({
+    name: checker.name,
+    isSafety: true,
+    ...descriptionNamed('set'),
+    id: reportingSet.name,
+    // This checker answers at once.
+    check: (history, context) => checker.check(history, context) as Verdict,
+  });
 }
 
 function isLinearizability(type: string): boolean {

@@ -43,6 +43,8 @@ export class TableBuilder<Ops extends Operations = Operations> {
   #expected = 1024;
   /** The number of rows that have a session. */
   #withSession = 0;
+  /** For each process, its last row that has a session. */
+  readonly #lastWithSession = new Map<number, number>();
   #redirectedReads: Record<number, { readonly call: number; readonly callTime: number }> | undefined;
 
   /**
@@ -88,10 +90,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
     const to = this.#columns;
     to.f[row] = f;
     to.process[row] = process;
-    if (session !== undefined) {
-      to.session[row] = session;
-      this.#withSession++;
-    }
+    if (session !== undefined) this.#setSession(row, process, session);
     to.key[row] = key;
     to.outcome[row] = INFO;
     to.call[row] = index;
@@ -154,9 +153,16 @@ export class TableBuilder<Ops extends Operations = Operations> {
   moveToSession(process: number, session: number): boolean {
     const pending = this.#pending.get(process) ?? -1;
     const row = pending < 0 ? -2 - pending : pending;
-    if (row < 0 || this.#columns.session[row] === session) return false;
+    if (row < 0) return false;
+    const isMoved = this.#columns.session[row] !== session;
+    this.#setSession(row, process, session);
+    return isMoved && pending < 0;
+  }
+
+  #setSession(row: number, process: number, session: number): void {
     this.#columns.session[row] = session;
-    return pending < 0;
+    if (this.#lastWithSession.get(process) !== row) this.#withSession++;
+    this.#lastWithSession.set(process, row);
   }
 
   /** Adds a call with its end. Calls must be in order, but may precede earlier ends, even of their own process. */

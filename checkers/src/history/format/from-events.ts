@@ -116,6 +116,10 @@ class EventTable extends FileTable {
     const { onEvent, ignored } = this.#options;
     onEvent?.(index, recorded);
     if (recorded.otherFields?.length) ignored?.add(recorded.otherFields, recorded.line);
+    if (recorded.type === 'ok' && recorded.error)
+      ignored?.note(
+        'ignored the field "error" of an operation that ended with ok. If such an operation did not succeed, its type must be fail or info',
+      );
     this.#hasSessions ||= event.session !== undefined;
     const problem = add(this.builder, event);
     if (problem !== undefined)
@@ -130,7 +134,7 @@ class EventTable extends FileTable {
     const { ignored } = this.#options;
     if (this.#hasSessions && read.history.session === read.history.process)
       ignored?.note(
-        'ignored the field "session", because a call lacks it or two operations of one session overlap. Each process counts as a session',
+        'ignored the field "session", because an operation lacks it or two operations of one session overlap. Each process counts as a session',
       );
     if (this.builder.hasConflictingKeys)
       ignored?.note('a completion names another key than its call. The key of the call counts');

@@ -24,6 +24,21 @@ describe('fields that could change the verdict are kept', () => {
     expect(history.keys).toHaveLength(2);
   });
 
+  test('sessions that only the completions have', () => {
+    const other = [WRITE, WRITTEN].map((event) => event.replace(':process 0', ':process 1'));
+    const { history, warnings } = readHistory(
+      edn(WRITE, `${WRITTEN}, :session 0`, other[0], `${other[1]}, :session 0`),
+    );
+    expect([[...history.session], warnings]).toEqual([[0, 0], []]);
+  });
+
+  test('the refusal of a compare-and-set that ended with ok', () => {
+    const cas = ':process 0, :f :cas, :value [1 2], :type';
+    expect(readHistory(edn(`${cas} :invoke`, `${cas} :ok, :refused true`)).history.operation(0).output).toBe(
+      false,
+    );
+  });
+
   test('a key that only the completion has', () => {
     expect(readHistory(edn(WRITE, `${WRITTEN}, :key "x"`)).history.operation(0).key).toBe('x');
   });
@@ -54,6 +69,11 @@ describe('a warning names what is ignored', () => {
   test('a completion with another key than its call', () => {
     const { warnings } = readHistory(edn(`${WRITE}, :key 1`, `${WRITTEN}, :key 2`));
     expect(warnings).toEqual([expect.stringContaining('another key than its call')]);
+  });
+
+  test('the error of a successful operation', () => {
+    const { warnings } = readHistory(edn(WRITE, `${WRITTEN}, :error :timeout`));
+    expect(warnings).toEqual([expect.stringContaining('ignored the field "error"')]);
   });
 
   test('but not remarks, nor the fields of faults', () => {

@@ -27,6 +27,8 @@ export class JepsenTranslator implements Translator {
   readonly #inTransaction = new Map<unknown, boolean>();
   /** The keys to which {@link DELETED} was written. */
   readonly #deleted = new Set<Key | undefined>();
+  /** Whether an input was true or false. Otherwise such a value in a completion is a result. */
+  #hasBooleans = false;
 
   constructor(options: JepsenOptions, clients: Clients) {
     this.#options = options;
@@ -53,9 +55,11 @@ export class JepsenTranslator implements Translator {
       else if (value === null || (f === 'read' && typeof value !== 'object')) value = undefined;
       else if (f === 'assign' && event.fromBeginning === true) value = { logs: value, fromBeginning: true };
       if (value === DELETED) this.#deleted.add(key);
+      this.#hasBooleans ||= typeof plain === 'boolean';
     } else if (type === 'ok') {
-      if (f === 'cas') value = Array.isArray(plain) || (plain ?? true);
-      else if (WITHOUT_OUTPUT.has(f)) value = undefined;
+      if (f === 'cas') value = event.refused !== true && (Array.isArray(plain) || (plain ?? true));
+      else if (WITHOUT_OUTPUT.has(f))
+        value = typeof plain === 'boolean' && !this.#hasBooleans ? plain : undefined;
       else if (f === 'read' && (plain ?? null) === null) {
         if (this.#options.nilRead === 'nothing known')
           [outcome, value, reason] = ['fail', undefined, 'nil: nothing is known of the value'];

@@ -6,11 +6,11 @@ import { print } from '../../linearizable/models/print.ts';
 import { rowsByKey } from '../../history/table.ts';
 import { atTime, count, joinNames, keyPhrase, clientName, subject } from '../../phrases.ts';
 import { linearizable } from '../../linearizable/linearizable.ts';
-import { impossibleReads } from './impossible-reads.ts';
+import { impossibleReads, unexplainedChange } from './impossible-reads.ts';
 import { balancesOf, BALANCES, BALANCES_IF_ANY, withoutBalances } from './balances.ts';
 import { findAccounts, findIncomplete, requestedAccounts, type Snapshot } from './missing-accounts.ts';
 import { accounts, transferOf } from './order-of-transfers.ts';
-import { EXPLAINED_PER_KIND, verdictFrom, anomaly } from '../../verdict-from.ts';
+import { examplesOf, EXPLAINED_PER_KIND, verdictFrom, anomaly } from '../../verdict-from.ts';
 import { extraBudget } from '../../tools/budget.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { having } from '../../checker-description.ts';
@@ -33,6 +33,11 @@ export interface BankOptions {
    * `if decidable`, the verdict does not depend on it if no decision is reached within 10 s. Default `false`.
    */
   readonly latest?: boolean | 'if decidable';
+  /**
+   * Without `latest`: whether a balance may change only by the transfers that had begun, each applied at most once. Every isolation level
+   * requires that, but Jepsen's test does not. Default `false`.
+   */
+  readonly exactTransfers?: boolean;
 }
 
 /**
@@ -65,6 +70,8 @@ export function bank(options: BankOptions = {}): Checker {
     isSafety: true,
     check: (history, context) => {
       const verdict = check(history, options);
+      if (options.exactTransfers && !options.latest && verdict.valid !== false)
+        return checkChanges(history, verdict);
       // Without transfers, too little could go wrong, but balances that change are still wrong.
       return options.latest && (verdict.valid === true || verdict.facts['transfers'] === 0)
         ? checkOrder(history, verdict, options.latest, context)
@@ -165,6 +172,30 @@ function check(history: History, options: BankOptions): Verdict {
       ...counts,
       ...(totals.length > 0 && { total: totals.length === 1 ? totals[0] : totals.join(', ') }),
     },
+  });
+}
+
+/** Checks that the transfers explain by how much the reads of each account differ. */
+function checkChanges(history: History, verdict: Verdict): Verdict {
+  const all = [...history];
+  if (all.some(({ f, input, outcome }) => f !== 'read' && outcome !== 'fail' && !transferOf(input)))
+    return verdict;
+  const anomalies = Array.from(rowsByKey(history)).flatMap(({ rows }) => {
+    const { account, reads = [] } = unexplainedChange(history, rows) ?? {};
+    if (account === undefined) return [];
+    const [first, second] = reads.map((row) => all[row]);
+    const balanceIn = ({ output }: Operation): string => print(balancesOf(output)?.get(account));
+    const explanation = phrase`${describeRead(second)} a balance of ${balanceIn(second)} on ${account}, and ${clientName(first)} found ${balanceIn(first)}${atTime(first.callTime)}. The transfers that had begun, without those that failed, cannot explain the difference.`;
+    return anomaly('impossible balances', [first, second], explanation);
+  });
+  if (anomalies.length === 0) return verdict;
+  return verdictFrom('bank', {
+    anomalies: examplesOf(anomalies),
+    disproves: ['serializable', 'snapshot isolation'],
+    extents: atLeast(
+      extent(anomalies.length, Number(verdict.facts['reads']), 'reads', 'showed impossible balances'),
+    ),
+    facts: verdict.facts,
   });
 }
 

@@ -1,5 +1,6 @@
 import { decimalSum } from '../../decimal-sum.ts';
 import type { History, Operation } from '../../history.ts';
+import { hasClock } from '../../transactions/columns.ts';
 import { balancesOf } from './balances.ts';
 import { transferOf } from './order-of-transfers.ts';
 
@@ -12,6 +13,12 @@ interface Flow {
 /** The lowest and highest initial balance of an account that explain one read of it. */
 type Range = readonly [low: number, high: number];
 
+/** A read of one account, and the initial balances that explain it. */
+interface Reading {
+  readonly row: number;
+  readonly range: Range;
+}
+
 /**
  * The fewest reads that must be wrong, whatever the order of the transfers: a lower bound. All operations are those of one
  * bank.
@@ -21,11 +28,44 @@ type Range = readonly [low: number, high: number];
  * violated. O(n log n) for n balances.
  */
 export function impossibleReads(history: History, rows: Iterable<number>): number {
+  const ranges = Array.from(readingsOf(history, rows, false).values(), (all) =>
+    all.map(({ range }) => range),
+  );
+  return Math.max(0, ...ranges.map((all) => all.length - mostOverlapping(all)));
+}
+
+/**
+ * Two reads of an account that differ by more than the transfers which had begun can explain, even if each read may be stale. This shows
+ * transfers that were applied twice, or although they had failed. All operations are those of one bank. O(n log n).
+ */
+export function unexplainedChange(
+  history: History,
+  rows: Iterable<number>,
+): { readonly account: string; readonly reads: readonly number[] } | undefined {
+  for (const [account, all] of readingsOf(history, rows, true)) {
+    let [highestLow, lowestHigh] = [all[0], all[0]];
+    for (const reading of all) {
+      if (reading.range[0] > highestLow.range[0]) highestLow = reading;
+      if (reading.range[1] < lowestHigh.range[1]) lowestHigh = reading;
+      if (highestLow.range[0] > lowestHigh.range[1])
+        return { account, reads: [highestLow.row, lowestHigh.row].toSorted((a, b) => a - b) };
+    }
+  }
+  return undefined;
+}
+
+/** The reads of each account. One that `mayBeStale` need not include any transfer, and without a clock it may include all. */
+function readingsOf(
+  history: History,
+  rows: Iterable<number>,
+  mayBeStale: boolean,
+): ReadonlyMap<string, readonly Reading[]> {
+  const isTimeless = mayBeStale && !hasClock(history);
   const events = Array.from(rows)
     .flatMap((row) => {
-      const { call, return: returned } = history.operation(row);
+      const { f, call, return: returned } = history.operation(row);
       return [
-        { at: call, row, isCall: true },
+        { at: isTimeless && f !== 'read' ? -1 : call, row, isCall: true },
         { at: returned, row, isCall: false },
       ];
     })
@@ -34,12 +74,12 @@ export function impossibleReads(history: History, rows: Iterable<number>): numbe
   const completed = new Flows();
   const invoked = new Flows();
   const before = new Map<number, ReadonlyMap<string, Flow>>();
-  const ranges = new Map<string, Range[]>();
+  const ranges = new Map<string, Reading[]>();
   for (const { row, isCall } of events) {
     const operation = history.operation(row);
     const { f, output, outcome } = operation;
     if (f !== 'read') {
-      if (outcome !== 'fail' && output !== false && (isCall || outcome === 'ok'))
+      if (outcome !== 'fail' && output !== false && (isCall || (outcome === 'ok' && !mayBeStale)))
         (isCall ? invoked : completed).add(operation);
       continue;
     }
@@ -59,12 +99,12 @@ export function impossibleReads(history: History, rows: Iterable<number>): numbe
       const least = decimalSum(received + invoked.of(account).sent);
       const range: Range = [decimalSum(balance - most), decimalSum(balance - least)];
       const known = ranges.get(account);
-      if (known) known.push(range);
-      else ranges.set(account, [range]);
+      if (known) known.push({ row, range });
+      else ranges.set(account, [{ row, range }]);
     }
     before.delete(row);
   }
-  return Math.max(0, ...[...ranges.values()].map((all) => all.length - mostOverlapping(all)));
+  return ranges;
 }
 
 class Flows {

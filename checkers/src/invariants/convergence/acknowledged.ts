@@ -21,8 +21,9 @@ export function judgeFinalReads(
   replicas: Replicas,
   context: CheckContext,
 ): Pick<Verdict, 'anomalies' | 'unseen'> {
-  if (replicas.kind === 'set' || replicas.kind === 'list')
-    return { anomalies: elementAnomalies(history, replicas) };
+  if (replicas.kind === 'set') return { anomalies: elementAnomalies(history, replicas) };
+  if (replicas.kind === 'list')
+    return { anomalies: [...elementAnomalies(history, replicas), ...duplicates(history, replicas)] };
   if (replicas.kind === 'register') return { anomalies: registerAnomalies(history, replicas) };
   const rows = Int32Array.from([...replicas.updates, ...replicas.finalReads.values()]).sort();
   const { anomalies, unseen } = withOriginalIds(
@@ -116,6 +117,20 @@ function elementAnomalies(history: History, replicas: Replicas): Anomaly[] {
     );
   }
   return anomalies;
+}
+
+/** The first element that a list has in the end more often than it was appended. */
+function duplicates(history: History, { updates, finalReads }: Replicas): Anomaly[] {
+  const appends = groupBy(updates, (row) => canonical(updateValue(history, row)));
+  for (const row of finalReads.values())
+    for (const [element, copies] of groupBy(elementsOf(history, row), (each) => each)) {
+      const rows = appends.get(element);
+      if (!rows || rows.length >= copies.length) continue;
+      const [read, ...others] = [row, ...rows].map((id) => history.operation(id));
+      const what = `In the end ${replicaOf(history, row)} had ${copies.length} copies of ${element}${keyPhrase(read, 'in')}`;
+      return [anomaly('duplicated', [read, ...others], `${what}, although it was not appended that often.`)];
+    }
+  return [];
 }
 
 /** For each element, those of these reads that returned it. */

@@ -65,6 +65,7 @@ export function convergence({ withinMs = 0 }: ConvergenceOptions = {}): Checker 
 
 const EFFECTS_ON_KEYS = {
   resurrected: 'ended with data that had been deleted',
+  duplicated: 'ended with a duplicated element',
   lost: 'ended without an acknowledged write',
   unexpected: 'ended with a value that had never been written',
 };
@@ -114,7 +115,7 @@ function check(history: History, withinMs: number, context: CheckContext): Verdi
     for (const [row, other] of pairs) report(divergence(history, replicas, row, other));
     for (const found of finalReads.anomalies) report(found);
     for (const kind of new Set(finalReads.anomalies.map((found) => found.kind)))
-      if (replicas.kind === 'register' || kind === 'resurrected')
+      if (replicas.kind === 'register' || kind === 'resurrected' || kind === 'duplicated')
         keysWith.set(kind, (keysWith.get(kind) ?? 0) + 1);
     if (finalReads.unseen) unseen.push(finalReads.unseen);
 

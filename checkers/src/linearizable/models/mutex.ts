@@ -1,7 +1,10 @@
 import { ILLEGAL, type KnownModel } from '../../model.ts';
 import { registerClosure } from './register-closure.ts';
 import { SUCCESS } from '../../forms.ts';
-import { having } from '../../checker-description.ts';
+import { having, type MalformedOperation } from '../../checker-description.ts';
+import type { History, Operation } from '../../history.ts';
+import { canonical } from '../../history/values.ts';
+import { fencingToken } from './lock.ts';
 
 export type MutexOps = {
   /** An `ok` output of `false` means that the mutex was held. Any other `ok` output acquired it. */
@@ -18,6 +21,7 @@ export const mutex: KnownModel<MutexOps, boolean> = {
   description: {
     operations: { acquire: { output: SUCCESS }, release: { output: SUCCESS } },
     suggestedBy: having(['acquire'], ['release']),
+    findUnsuitable: tokenThatGoesBack,
   },
   initial: false,
   register: { acquire: [false, true], release: [true, false] },
@@ -33,3 +37,23 @@ export const mutex: KnownModel<MutexOps, boolean> = {
     `can't ${op.output === false ? 'refuse ' : ''}${op.f}: it is ${held ? 'held' : 'free'}`,
   closure: (whole) => registerClosure(whole, (f) => (f === 'acquire' ? [false, true] : [true, false])),
 };
+
+/** The first acquire whose result looks like a fencing token that is smaller than the one before. A mutex would ignore that. Linear. */
+function tokenThatGoesBack(history: History): MalformedOperation | undefined {
+  const last = new Map<unknown, Operation>();
+  for (const operation of history) {
+    const { id, f, key, input, output, call } = operation;
+    const token = f === 'acquire' ? fencingToken(output) : undefined;
+    if (token === undefined || canonical(input) === canonical(output)) continue;
+    const before = last.get(key);
+    if (before && before.return < call && token < (fencingToken(before.output) ?? token))
+      return {
+        id,
+        at: 'return',
+        expected: 'no fencing token, which only the model lock checks',
+        found: output,
+      };
+    last.set(key, operation);
+  }
+  return undefined;
+}

@@ -1,5 +1,5 @@
 import { firstWhere } from '../../tools/binary-search.ts';
-import { ILLEGAL, type KnownModel } from '../../model.ts';
+import { ILLEGAL, type KnownModel, type Model } from '../../model.ts';
 import { closureByElement } from './by-element.ts';
 import { print } from './print.ts';
 import type { Form } from '../../checker-description.ts';
@@ -60,6 +60,27 @@ export const set: KnownModel<SetOps, Elements> = {
       return { reads: op.outcome === 'ok' ? op.output : [] };
     }),
 };
+
+/** A {@link set} whose `add` and `remove` may return whether they have changed it, as those of Java and Redis do. */
+export const reportingSet: Model<SetOps, Elements> = {
+  name: 'reporting-set',
+  initial: set.initial,
+  equals: set.equals,
+  hash: set.hash,
+  describe: set.describe,
+  readOnly: set.readOnly,
+  step(elements, op) {
+    const next = set.step(elements, op);
+    return isReport(op) && op.output !== (next !== elements) ? ILLEGAL : next;
+  },
+  explain: (elements, op) =>
+    isReport(op)
+      ? `${op.f} ${print(op.input)} can't return ${print(op.output)} for {${elements.texts.join(', ')}}`
+      : (set.explain?.(elements, op) as string),
+};
+
+const isReport = ({ f, output }: { readonly f: string; readonly output?: unknown }): boolean =>
+  (f === 'add' || f === 'remove') && typeof output === 'boolean';
 
 /** The index of a text among sorted ones, or where to insert it. */
 function indexOf(text: string, texts: readonly string[]): number {
