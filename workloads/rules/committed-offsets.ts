@@ -62,15 +62,15 @@ function check(history: History): Verdict {
       if (position > (committed?.position ?? -1)) latest.set(key, { commit: operation, position });
       continue;
     }
-    const [first] = Array.isArray(output) ? (output as readonly unknown[]) : [];
-    const position = log?.positions.get(first);
+    const positions = (Array.isArray(output) ? output : []).map((entry) => log?.positions.get(entry));
+    const [position] = positions;
     if (!log || position === undefined) continue;
     facts.resumed++;
     const next = (committed?.position ?? -1) + 1;
     if (position < next - 1) facts['resumed before the latest commit']++;
-    if (position <= next) continue;
-    if (++facts['skipped entries'] <= MAX_EXPLAINED)
-      anomalies.push(skipped(operation, log, [next, position], committed?.commit));
+    const gap = firstGap(positions, next, log);
+    if (gap && ++facts['skipped entries'] <= MAX_EXPLAINED)
+      anomalies.push(skipped(operation, log, gap, committed?.commit));
   }
   return verdictFrom('committed offsets', {
     anomalies,
@@ -81,6 +81,22 @@ function check(history: History): Verdict {
     extents: extent(facts['skipped entries'], facts.resumed, 'resumed consumers', 'skipped entries'),
     facts,
   });
+}
+
+/** The first uncommitted position that a consumer has skipped, and the one that it received instead. `next` follows the committed ones. */
+function firstGap(
+  received: readonly (number | undefined)[],
+  next: number,
+  { entries, positions }: Log,
+): readonly [from: number, to: number] | undefined {
+  let expected = next;
+  // If the log repeats entries, their positions are uncertain.
+  for (const position of positions.size < entries.length ? received.slice(0, 1) : received) {
+    if (position === undefined) break;
+    if (position > expected) return [expected, position];
+    expected = Math.max(expected, position + 1);
+  }
+  return undefined;
 }
 
 /** Commits by their call, and successful resumptions by their return: all commits before one may have taken effect. */
@@ -119,7 +135,7 @@ function skipped(
   const found = anomaly(
     'skipped entry',
     [...(commit ? [commit] : []), resume, read],
-    phrase`${subject(resume)} resumed log${keyPhrase(resume)}${atTime(resume.callTime)} and received ${printed(entries[to])} first, not ${printed(entries[from])}, although ${known}.`,
+    phrase`${subject(resume)} resumed log${keyPhrase(resume)}${atTime(resume.callTime)} and received ${printed(entries[to])} ${(resume.output as readonly unknown[])[0] === entries[to] ? 'first' : 'next'}, not ${printed(entries[from])}, although ${known}.`,
   );
   return { ...found, impossible: resume.id };
 }

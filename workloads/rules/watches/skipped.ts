@@ -31,6 +31,33 @@ export function skippedWrite(watcher: Watcher, updates: Updates, hasCaughtUp: bo
   return skipped && skip(skipped, watcher, events, updates, []);
 }
 
+/**
+ * The first write of unknown outcome that began after the start of a watch and has no event there, although another watcher had received
+ * it `withinMs` before this one caught up.
+ */
+export function skippedUnacknowledged(
+  { watches, events }: Watcher,
+  updates: Updates,
+  withinMs: number,
+): Anomaly | undefined {
+  const [first, last] = [watches[0], watches[watches.length - 1]];
+  const received = new Set(events.map(({ write }) => write));
+  for (const [write, other] of updates.confirmed) {
+    const isOwed =
+      write.call > first.return &&
+      other.return < last.call &&
+      !(last.callTime - other.returnTime < withinMs * 1e6);
+    if (!isOwed || received.has(write)) continue;
+    const found = anomaly(
+      'skipped event',
+      [last, first, write, other],
+      `${subject(last)} had no more events${atTime(last.callTime)} and had never received ${nameOf({ key: write.key as Key, value: write.input })}, although ${clientName(other)} had received it ${timeApart(last.callTime - other.returnTime, 'earlier')}.`,
+    );
+    return { ...found, impossible: last.id };
+  }
+  return undefined;
+}
+
 /** The first acknowledged delete that began when a value was in the copy, which is still there at the event of a later update, or in the end. */
 export function skippedDelete(watcher: Watcher, updates: Updates, hasCaughtUp: boolean): Anomaly | undefined {
   const all = [...watcher.initial, ...watcher.events];

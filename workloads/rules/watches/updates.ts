@@ -8,6 +8,8 @@ export class Updates {
   readonly acknowledged: ReadonlyMap<Key, readonly Operation[]>;
   /** The first write that repeats the key and value of another. */
   readonly ambiguous: Operation | undefined;
+  /** The writes of unknown outcome that a watcher received as an event, each with the call that returned it first. */
+  readonly confirmed: ReadonlyMap<Operation, Operation>;
   readonly #writes = new Map<Key | undefined, Map<unknown, Operation>>();
   readonly #deletes: ReadonlyMap<Key | undefined, readonly Operation[]>;
 
@@ -29,6 +31,16 @@ export class Updates {
       if (other === undefined || other.outcome === 'fail') values.set(write.input, write);
       else if (write.outcome !== 'fail') this.ambiguous ??= write;
     }
+    const confirmed = new Map<Operation, Operation>();
+    for (const watch of writes.some(({ outcome }) => outcome === 'info') ? history : [])
+      for (const [key, value] of watch.f === 'watch'
+        ? ((watch.output ?? []) as readonly [Key, unknown][])
+        : []) {
+        const write = this.writeOf(key, value);
+        if (write?.outcome === 'info' && watch.return < (confirmed.get(write)?.return ?? Infinity))
+          confirmed.set(write, watch);
+      }
+    this.confirmed = confirmed;
   }
 
   /** The write of this value, even if it failed. */

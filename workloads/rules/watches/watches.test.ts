@@ -307,3 +307,13 @@ test('events have the allowed time to arrive', async () => {
   expect((await judge(late)).valid).toBe(false);
   expect((await judge(late, { withinMs: 100 })).valid).toBe('unknown');
 });
+
+test('a write of unknown outcome that one watcher has received is owed to the others', async () => {
+  const history = historyFromPicture(`
+    A |─ watch → [] ─|                                 |─ watch → [["x",1],["x",2]] ─|
+    B |─ watch → [] ─|                                                                 |─ watch → [["x",2]] ─| |─ x: read → 2 ─| |─ watch → [] ─|
+    C                  |─ x: write 1 ─?
+    D                                  |─ x: write 2 ─|`);
+  expect((await judge(history)).anomalies).toMatchObject([{ kind: 'skipped event' }]);
+  expect((await judge(history, { withinMs: 1000 })).anomalies).toEqual([]);
+});

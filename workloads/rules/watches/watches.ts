@@ -4,7 +4,7 @@ import { Agreement } from './agreement.ts';
 import { deletionWithoutCause, eventWithoutCause } from './causes.ts';
 import { finalReadsOf, wrongCopy } from './final-copy.ts';
 import { oldEvent, reorderedEvent, repeatedEvent } from './order.ts';
-import { skippedDelete, skippedWrite } from './skipped.ts';
+import { skippedDelete, skippedUnacknowledged, skippedWrite } from './skipped.ts';
 import { Updates } from './updates.ts';
 import { watchersOf, type Beginning, type PromisedEvents, type Watcher } from './watchers.ts';
 
@@ -111,7 +111,9 @@ function check(
       inOwnEvents(watcher, updates, promised) ??
       agreement?.add(watcher) ??
       wrongCopy(watcher, reads, updates) ??
-      (promised === 'all' && reads.length > 0 ? skipped(watcher, updates, true) : undefined);
+      (promised === 'all' && reads.length > 0
+        ? (skipped(watcher, updates, true) ?? skippedUnacknowledged(watcher, updates, withinMs))
+        : undefined);
     if (found) anomalies.push(found);
   }
   return verdictFrom('watches', {
