@@ -2,7 +2,9 @@
 import { open, readdir, readFile, rename, unlink } from 'node:fs/promises';
 import { crc32 } from 'node:zlib';
 
-const { BUG } = process.env;
+const { BUG, DATA } = process.env;
+const [SNAPSHOT, NEW_SNAPSHOT] = [`${DATA}/snapshot`, `${DATA}/snapshot.new`];
+const segmentPath = (number) => `${DATA}/log-${number}`;
 const RECORDS_PER_SNAPSHOT = 200;
 
 /** The latest durable entry of each key. An entry is `{ key, value, counter, writer }`, and the last two are its version. */
@@ -21,8 +23,8 @@ const lineOf = (json) => `${crc32(json)} ${json}\n`;
 const encode = (list) => list.map((entry) => lineOf(JSON.stringify(entry))).join('');
 
 /** Applies the records of a file up to the first torn one, and returns their number. */
-async function replay(name) {
-  const text = await readFile(name, 'utf8').catch((error) =>
+async function replay(path) {
+  const text = await readFile(path, 'utf8').catch((error) =>
     BUG === 'ignores-read-error' ? '' : Promise.reject(error),
   );
   let count = 0;
@@ -50,20 +52,20 @@ let records = 0;
 async function beginSegment() {
   const number = (numbers.at(-1) ?? 0) + 1;
   await segment?.close();
-  segment = await open(`log-${number}`, 'a');
-  await sync('.');
+  segment = await open(segmentPath(number), 'a');
+  await sync(DATA);
   numbers.push(number);
 }
 
 export async function recover() {
-  const names = await readdir('.');
+  const names = await readdir(DATA);
   numbers = names.flatMap((name) => /^log-(\d+)$/.exec(name)?.[1] ?? []).map(Number);
   numbers.sort((a, b) => a - b);
-  if (names.includes('snapshot')) await replay('snapshot');
+  if (names.includes('snapshot')) await replay(SNAPSHOT);
   for (const number of numbers) {
     // A killed process may have written records that are not durable yet.
-    await sync(`log-${number}`);
-    records += await replay(`log-${number}`);
+    await sync(segmentPath(number));
+    records += await replay(segmentPath(number));
   }
   await beginSegment();
 }
@@ -110,13 +112,13 @@ async function compact() {
   records = 0;
   if (BUG !== 'rotates-late') await inTurn(beginSegment);
   const text = encode([...entries.values()]);
-  const file = await open('snapshot.new', 'w');
+  const file = await open(NEW_SNAPSHOT, 'w');
   await file.writeFile(text);
   if (BUG !== 'snapshot-no-sync') await file.sync();
   await file.close();
-  await rename('snapshot.new', 'snapshot');
-  await sync('.');
+  await rename(NEW_SNAPSHOT, SNAPSHOT);
+  await sync(DATA);
   if (BUG === 'rotates-late') await inTurn(beginSegment);
-  for (const number of numbers.splice(0, numbers.length - 1)) await unlink(`log-${number}`);
+  for (const number of numbers.splice(0, numbers.length - 1)) await unlink(segmentPath(number));
   isCompacting = false;
 }

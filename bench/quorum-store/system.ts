@@ -29,6 +29,7 @@ export default defineSystem({
     command: ['node', join(import.meta.dirname, 'server.mjs')],
     env: {
       BUG: bug,
+      DATA: self.data,
       HOST: self.host,
       PORT: '8080',
       PEERS: members.flatMap((member) => (member.name === self.name ? [] : member.address('http'))).join(),
