@@ -1,11 +1,11 @@
 import { FAIL, INFO, OK } from '../../history/outcome-codes.ts';
-import { isRefusal, isRequirement, OPEN, READ, WRITE, type Transactions } from '../columns.ts';
-import { estimatedPositions, sortByPosition } from '../estimated-order.ts';
 import type { Budget } from '../../tools/budget.ts';
+import { grouped, type Groups } from '../../tools/groups.ts';
+import { INITIAL, isRefusal, isRequirement, OPEN, READ, WRITE, type Transactions } from '../columns.ts';
+import { estimatedPositions, sortByPosition } from '../estimated-order.ts';
 
-/** The number of executions per transaction after which the search gives up, and the minimum. */
+/** The search gives up after this many executions per transaction, in addition to its patience. */
 const EFFORT = 60;
-const MIN_EFFORT = 50_000;
 
 /**
  * Searches for an order of register transactions by executing them on a store, and undoing some if none can be
@@ -15,341 +15,401 @@ const MIN_EFFORT = 50_000;
  * With `snapshot`, a transaction may read earlier than it writes, unless another one writes one of its keys in
  * between. It then reads at the last moment at which its reads are still correct. The result consists of moves as
  * in {@link replaySnapshots}.
+ *
+ * A wrong choice is usually noticed at once, because no value is overwritten that a later transaction reads and that no other write can
+ * restore in time. States that have led nowhere are remembered, as in G. Lowe, "Testing for linearizability", 2017.
+ *
+ * @param patience after how many executions without a longer order it gives up
  */
 export function executionOrder(
   txns: Transactions,
   snapshot: boolean,
   budget: Budget,
+  patience = 50_000,
 ): Int32Array | undefined {
-  return new Execution(txns, snapshot, budget).run();
+  return new Execution(txns, snapshot, budget).run(patience);
 }
 
-/** Executions and their opposite, so that they can be undone. */
-interface Change {
-  readonly transaction: number;
-  /** Whether it only read. */
-  readonly isStart: boolean;
-  /** The replaced versions, and the positions at which they were written. */
-  readonly replaced: readonly (readonly [key: number, version: number, writtenAt: number])[];
+/** What the transactions of a history read and write. Each pair of a key and a content has a number, here called a value. */
+class Accesses {
+  /** The key of each value. The first values are the initial ones, in the order of the keys. */
+  readonly keyOf: Int32Array;
+  /** For each transaction, the values that it must find in the store. `~value` is one that it must not find. */
+  readonly reads: Groups;
+  /** For each transaction, the last value that it writes to each key. */
+  readonly writes: Groups;
+  /** Whether no successful transaction contradicts its own writes. */
+  isConsistent = true;
+  readonly hasRefusals: boolean;
+
+  constructor(txns: Transactions) {
+    const { length, start, kind, key, value, outcome, keys } = txns;
+    this.keyOf = new Int32Array(keys.length + txns.versions);
+    for (let k = 0; k < keys.length; k++) this.keyOf[k] = k;
+    this.keyOf.set(txns.versionKey.subarray(0, txns.versions), keys.length);
+    const valueAt = (m: number): number => (value[m] === INITIAL ? key[m] : keys.length + value[m]);
+    const [reads, writes] = [emptyGroups(txns), emptyGroups(txns)];
+    /** For each key, where its latest write is in `writes`. */
+    const written = new Int32Array(keys.length).fill(-1);
+    for (let t = 0, r = 0, w = 0; t < length; t++) {
+      for (let m = start[t]; m < start[t + 1] && outcome[t] !== FAIL; m++) {
+        const isOwn = written[key[m]] >= writes.start[t];
+        if (kind[m] === WRITE) {
+          if (!isOwn) written[key[m]] = w++;
+          writes.members[written[key[m]]] = valueAt(m);
+        } else if (isRefusal(txns, m)) reads.members[r++] = ~valueAt(m);
+        else if (outcome[t] === OK ? kind[m] === READ : isRequirement(txns, m)) {
+          if (!isOwn) reads.members[r++] = valueAt(m);
+          else if (writes.members[written[key[m]]] !== valueAt(m)) this.isConsistent = false;
+        }
+      }
+      reads.start[t + 1] = r;
+      writes.start[t + 1] = w;
+    }
+    this.reads = reads;
+    this.writes = writes;
+    this.hasRefusals = reads.members.some((v) => v < 0);
+  }
+
+  /** For each value, those of these transactions that read or write it, in the given order. */
+  byValue(access: 'reads' | 'writes', transactions: Int32Array): Groups {
+    const { start, members } = this[access];
+    return grouped(this.keyOf.length, (add) => {
+      for (let i = 0; i < transactions.length; i++)
+        for (let t = transactions[i], j = start[t]; j < start[t + 1]; j++)
+          if (members[j] >= 0) add(members[j], t);
+    });
+  }
 }
 
-interface Choice {
-  readonly depth: number;
-  readonly transaction: number;
+const emptyGroups = ({ length, kind }: Transactions): Groups => ({
+  start: new Int32Array(length + 1),
+  members: new Int32Array(kind.length),
+});
+
+/** A state of the search, with the transactions that are still to be tried in it. */
+interface State {
+  /** The required transactions that are not executed, although real time allows it, by their due times. */
+  readonly pending: readonly number[];
+  /** How many of the required transactions real time has allowed so far. */
+  readonly admitted: number;
+  /** The lengths of the trail and of the order. */
+  readonly trailLength: number;
+  readonly executed: number;
+  /** Hashes of the executed transactions, and of the whole state. */
+  readonly doneHash: number;
+  readonly hash: number;
+  /** The best one is last. */
+  readonly choices: number[];
 }
+
+/** The moment of a transaction that has no valid snapshot. */
+const NONE = -1;
+/** That of one that can read the store as it is. */
+const NOW = -2;
 
 class Execution {
-  readonly #txns: Transactions;
   readonly #snapshot: boolean;
   readonly #budget: Budget;
   readonly #call: Int32Array;
   readonly #return: Int32Array;
-  /** The successful transactions, and those of unknown outcome, in order of call. */
-  readonly #certain: Int32Array;
-  readonly #optional: Int32Array;
+  readonly #accesses: Accesses;
+  /** 1 for the successful transactions, and for those of unknown outcome without which a read has no source. */
+  readonly #isRequired: Uint8Array;
+  /** Those in order of call. */
+  readonly #required: Int32Array;
+  /** For each value, its successful readers in order of return, and all its writers in order of call. */
+  readonly #readers: Groups;
+  readonly #writers: Groups;
+  readonly #hasOptional: boolean;
+
+  // These arrays are changed only by `#set`, so that the changes can be undone.
+  /** The value of each key. */
   readonly #store: Int32Array;
-  readonly #writtenAt: Int32Array;
-  readonly #isDone: Uint8Array;
-  /** The position at which each transaction has read. −1 if it has not. */
-  readonly #startedAt: Int32Array;
-  readonly #changes: Change[] = [];
-  readonly #visited = new Set<number>();
-  #remaining: number;
-  /** The index of each transaction in `#certain`. All before `#first` are done. */
-  readonly #rank: Int32Array;
-  #first = 0;
-  /** For each version, the number of reads by transactions that have not been executed. */
-  readonly #readsLeft: Int32Array;
-  /** Hashes of the executed transactions, and of the versions in the store that are still read. */
-  #done = 0;
-  #contents = 0;
+  readonly #isDone: Int32Array;
+  /** For each pending or executed transaction: how many others were executed when it read, {@link NOW} or {@link NONE}. */
+  readonly #readAt: Int32Array;
+  /** For each value, the position in `#readers` and in `#writers` before which all are executed. */
+  readonly #firstReader: Int32Array;
+  readonly #firstWriter: Int32Array;
+  /** Its only element is a hash of the values in the store that are still to be read. */
+  readonly #storeHash = new Int32Array(1);
+  /** The changed arrays, and the index and the old element of each. */
+  readonly #trail: Int32Array[] = [];
+  readonly #old: number[] = [];
+
+  readonly #order: number[] = [];
+  /** The hashes of the states that lead nowhere. */
+  readonly #deadEnds = new Set<number>();
 
   constructor(txns: Transactions, snapshot: boolean, budget: Budget) {
-    this.#txns = txns;
+    const { length, outcome } = txns;
     this.#snapshot = snapshot;
     this.#budget = budget;
-    [this.#call, this.#return] = txns.timed ? [txns.call, txns.return] : estimatedIntervals(txns);
-    this.#certain = sortByPosition(
-      this.#call,
-      txns.outcome.map((each) => (each === OK ? 1 : 0)),
-    );
-    this.#optional = sortByPosition(
-      this.#call,
-      txns.outcome.map((each) => (each === INFO ? 1 : 0)),
-    );
-    this.#store = new Int32Array(txns.keys.length).fill(-1);
-    this.#writtenAt = new Int32Array(txns.keys.length).fill(-1);
-    this.#isDone = new Uint8Array(txns.length);
-    this.#startedAt = new Int32Array(txns.length).fill(-1);
-    this.#remaining = this.#certain.length;
-    this.#readsLeft = new Int32Array(txns.versions);
-    for (const t of this.#certain) this.#countReads(t, 1);
-    this.#rank = new Int32Array(txns.length);
-    for (let i = 0; i < this.#certain.length; i++) this.#rank[this.#certain[i]] = i;
+    const [call, returned] = txns.timed ? [txns.call, txns.return] : estimatedIntervals(txns);
+    this.#call = call;
+    this.#return = outcome.includes(INFO)
+      ? returned.map((position, t) => (outcome[t] === OK ? position : OPEN))
+      : returned;
+    const accesses = (this.#accesses = new Accesses(txns));
+    const isRequired = (this.#isRequired = outcome.map((each) => Number(each === OK)));
+    const readers = (this.#readers = accesses.byValue('reads', sortByPosition(returned, isRequired)));
+    const all = sortByPosition(call, new Uint8Array(length).fill(1));
+    const writers = (this.#writers = accesses.byValue('writes', all));
+    for (let v = txns.keys.length; v < accesses.keyOf.length; v++)
+      if (writers.start[v + 1] - writers.start[v] === 1 && readers.start[v] < readers.start[v + 1])
+        isRequired[writers.members[writers.start[v]]] = 1;
+    this.#required = all.filter((t) => isRequired[t] === 1);
+    this.#hasOptional = outcome.includes(INFO);
+    this.#store = accesses.keyOf.slice(0, txns.keys.length);
+    this.#isDone = new Int32Array(length);
+    this.#readAt = new Int32Array(length).fill(NONE);
+    this.#firstReader = readers.start.slice();
+    this.#firstWriter = writers.start.slice();
   }
 
-  run(): Int32Array | undefined {
-    const choices: Choice[] = [];
-    const effort = Math.max(MIN_EFFORT, EFFORT * this.#txns.length);
-    for (let steps = 0; steps < effort; steps++) {
-      if (this.#remaining === 0) return this.#moves();
-      const possible = this.#possible();
-      const state = this.#done * 2 ** 21 + (this.#contents >>> 11);
-      if (possible.length > 1 || choices.length > 0) {
-        if (this.#visited.has(state)) possible.length = 0;
-        else this.#visited.add(state);
+  run(patience: number): Int32Array | undefined {
+    const first = this.#accesses.isConsistent ? this.#stateAfter(undefined, -1) : undefined;
+    const path = first ? [first] : [];
+    const effort = patience + EFFORT * this.#call.length;
+    for (let steps = 0, longest = 0, limit = patience; steps < limit && path.length > 0;) {
+      if (path.length > longest) [longest, limit] = [path.length, Math.min(effort, steps + patience)];
+      const state = path[path.length - 1];
+      if (state.pending.length === 0 && state.admitted === this.#required.length) return this.#moves();
+      const t = state.choices.pop();
+      if (t === undefined) {
+        this.#deadEnds.add(state.hash);
+        path.pop();
+        continue;
       }
-      for (const transaction of possible) choices.push({ depth: this.#changes.length, transaction });
-      const choice = choices.pop();
-      if (!choice) return undefined;
-      while (this.#changes.length > choice.depth) this.#undo();
-      this.#execute(choice.transaction);
+      steps++;
+      this.#budget.step(state.pending.length);
+      this.#restore(state);
+      this.#execute(t);
+      const next = this.#stateAfter(state, t);
+      if (next && !this.#deadEnds.has(next.hash)) path.push(next);
     }
     return undefined;
   }
 
-  /**
-   * The transactions that can be executed now, the best one last. A single one if it changes nothing.
-   */
-  #possible(): number[] {
+  #set(array: Int32Array, index: number, element: number): void {
+    this.#trail.push(array);
+    this.#old.push(index, array[index]);
+    array[index] = element;
+  }
+
+  #restore({ trailLength, executed }: State): void {
+    while (this.#trail.length > trailLength) {
+      const element = this.#old.pop() as number;
+      (this.#trail.pop() as Int32Array)[this.#old.pop() as number] = element;
+    }
+    while (this.#order.length > executed) this.#order.pop();
+  }
+
+  #execute(t: number): void {
+    const { reads, writes, keyOf } = this.#accesses;
+    if (this.#readAt[t] < 0) this.#set(this.#readAt, t, this.#order.length);
+    this.#order.push(t);
+    this.#set(this.#isDone, t, 1);
+    let storeHash = this.#storeHash[0];
+    for (let i = reads.start[t]; i < reads.start[t + 1]; i++) {
+      const v = reads.members[i];
+      if (v < 0) continue;
+      const before = this.#hashOf(v);
+      this.#skipDone(this.#readers, this.#firstReader, v);
+      if (this.#store[keyOf[v]] === v) storeHash ^= before ^ this.#hashOf(v);
+    }
+    for (let i = writes.start[t]; i < writes.start[t + 1]; i++) {
+      const v = writes.members[i];
+      storeHash ^= this.#hashOf(this.#store[keyOf[v]]) ^ this.#hashOf(v);
+      this.#set(this.#store, keyOf[v], v);
+      this.#skipDone(this.#writers, this.#firstWriter, v);
+    }
+    this.#set(this.#storeHash, 0, storeHash);
+  }
+
+  #skipDone({ start, members }: Groups, first: Int32Array, v: number): void {
+    let i = first[v];
+    while (i < start[v + 1] && this.#isDone[members[i]] === 1) i++;
+    if (i > first[v]) this.#set(first, v, i);
+  }
+
+  /** Values that are not read any more are equal. */
+  #hashOf(v: number): number {
+    return this.#isStillRead(v) ? hash(v) : 0;
+  }
+
+  #isStillRead(v: number): boolean {
+    return this.#firstReader[v] < this.#readers.start[v + 1];
+  }
+
+  /** The state after `last` has been executed in `before`, or the first one. Undefined if a read has become impossible. */
+  #stateAfter(before: State | undefined, last: number): State | undefined {
     const pending: number[] = [];
     let deadline = OPEN;
-    while (this.#isDone[this.#certain[this.#first]] === 1) this.#first++;
-    for (let i = this.#first; i < this.#certain.length; i++) {
-      const t = this.#certain[i];
-      if (this.#isDone[t]) continue;
-      if (this.#call[t] > deadline) break;
+    for (const t of before?.pending ?? pending)
+      if (t !== last) {
+        pending.push(t);
+        deadline = Math.min(deadline, this.#return[t]);
+      }
+    let admitted = before?.admitted ?? 0;
+    while (admitted < this.#required.length && this.#call[this.#required[admitted]] < deadline) {
+      const t = this.#required[admitted++];
       deadline = Math.min(deadline, this.#return[t]);
-      pending.push(t);
+      let i = pending.length;
+      for (; i > 0 && this.#dueOf(pending[i - 1]) > this.#dueOf(t); i--) pending[i] = pending[i - 1];
+      pending[i] = t;
     }
-    const inTime = pending.filter((t) => this.#call[t] < deadline);
-    const possible = inTime.filter((t) => this.#canExecute(t) && !this.#strands(t, inTime));
-    const reader = possible.find((t) => !this.#writes(t));
-    if (reader !== undefined) return [reader];
-    const cost = new Map(possible.map((t) => [t, this.#cost(t, inTime)]));
-    possible.sort(
-      (a, b) => (cost.get(b) as number) - (cost.get(a) as number) || this.#return[b] - this.#return[a],
-    );
-    const optional: number[] = [];
-    for (const t of this.#optional) {
-      if (this.#call[t] >= deadline) break;
-      if (!this.#isDone[t] && this.#canExecute(t) && this.#helps(t, inTime)) optional.push(t);
+
+    const doneHash = before ? before.doneHash ^ hash(last) : 0;
+    let restHash = this.#storeHash[0];
+    for (const t of pending) {
+      const readAt = this.#momentOf(t, last);
+      if (readAt === NONE && !this.#canReadLater(t)) return undefined;
+      if (readAt !== this.#readAt[t]) this.#set(this.#readAt, t, readAt);
+      if (readAt >= 0) restHash ^= hash(~t);
     }
-    return [...optional, ...possible];
+    return {
+      pending,
+      admitted,
+      trailLength: this.#trail.length,
+      executed: this.#order.length,
+      doneHash,
+      hash: doneHash * 2 ** 21 + (restHash >>> 11),
+      choices: this.#choicesAmong(pending, deadline),
+    };
   }
 
-  /** The number of pending transactions whose reads it would make wrong, minus those that it would make right. */
-  #cost(t: number, pending: readonly number[]): number {
-    const { start, kind, key, value } = this.#txns;
-    let cost = 0;
-    for (let m = start[t]; m < start[t + 1]; m++) {
-      if (kind[m] !== WRITE) continue;
-      for (const other of pending) {
-        if (other === t || this.#startedAt[other] >= 0) continue;
-        const read = this.#firstRead(other, key[m]);
-        if (read < 0 || this.#store[key[m]] === value[m]) continue;
-        if (value[read] === this.#store[key[m]]) cost++;
-        else if (value[read] === value[m]) cost--;
-      }
+  /** The latest moment at which a pending transaction can have read, after `last` has been executed. */
+  #momentOf(t: number, last: number): number {
+    if (this.#canRead(t)) return NOW;
+    const readAt = this.#readAt[t];
+    if (readAt === NONE || !this.#snapshot || this.#writeSameKey(t, last)) return NONE;
+    return readAt === NOW ? this.#order.length - 1 : readAt;
+  }
+
+  /** A transaction of unknown outcome has usually taken effect soon after its call. */
+  #dueOf(t: number): number {
+    return this.#return[t] === OPEN ? this.#call[t] : this.#return[t];
+  }
+
+  /** The transactions that can be executed now, the best one last. A single one if nothing can notice its writes. */
+  #choicesAmong(pending: readonly number[], deadline: number): number[] {
+    for (const t of pending) if (this.#readAt[t] !== NONE && this.#isUnnoticed(t, pending)) return [t];
+    const choices = this.#hasOptional ? this.#optionalSources(pending, deadline) : [];
+    for (let i = pending.length - 1; i >= 0; i--) {
+      const t = pending[i];
+      if (this.#readAt[t] !== NONE && !this.#losesValue(t, pending, deadline)) choices.push(t);
     }
-    return cost;
+    return choices;
+  }
+
+  /** Whether no remaining transaction reads what `t` writes or overwrites, and none loses its snapshot by it. */
+  #isUnnoticed(t: number, pending: readonly number[]): boolean {
+    const { writes, keyOf, hasRefusals } = this.#accesses;
+    if (writes.start[t] === writes.start[t + 1]) return true;
+    for (let i = writes.start[t]; i < writes.start[t + 1]; i++) {
+      const v = writes.members[i];
+      if (hasRefusals || this.#isStillRead(v) || this.#isStillRead(this.#store[keyOf[v]])) return false;
+    }
+    return !pending.some((other) => other !== t && this.#readAt[other] >= 0 && this.#writeSameKey(t, other));
+  }
+
+  /** The transactions of unknown outcome that write a value for which a pending one waits. */
+  #optionalSources(pending: readonly number[], deadline: number): number[] {
+    const { reads, keyOf } = this.#accesses;
+    const { start, members } = this.#writers;
+    const sources: number[] = [];
+    for (const t of pending)
+      for (let i = reads.start[t]; i < reads.start[t + 1] && this.#readAt[t] === NONE; i++) {
+        const v = reads.members[i];
+        if (v < 0 || this.#store[keyOf[v]] === v) continue;
+        for (let j = this.#firstWriter[v]; j < start[v + 1] && this.#call[members[j]] < deadline; j++) {
+          const source = members[j];
+          if (this.#isRequired[source] || this.#isDone[source] || sources.includes(source)) continue;
+          if (this.#canRead(source)) sources.push(source);
+        }
+      }
+    return sources;
   }
 
   /**
-   * Whether a pending transaction reads a version that `t` would overwrite and that no other transaction can
-   * restore in time.
+   * Whether executing `t` now leaves a read that has not been called without its value. Either `t` overwrites that value, or `t`
+   * writes it, and a pending transaction must overwrite it before the read.
    */
-  #strands(t: number, pending: readonly number[]): boolean {
-    if (this.#snapshot) return false;
-    const { start, kind, key, value } = this.#txns;
-    for (let m = start[t]; m < start[t + 1]; m++) {
-      if (kind[m] !== WRITE) continue;
-      const k = key[m];
-      const version = this.#store[k];
-      if (version === value[m]) continue;
-      for (const reader of pending) {
-        const read = reader === t ? -1 : this.#firstRead(reader, k);
-        if (read >= 0 && value[read] === version && !this.#isRestored(k, version, reader)) return true;
-      }
+  #losesValue(t: number, pending: readonly number[], deadline: number): boolean {
+    const { writes, keyOf } = this.#accesses;
+    for (let i = writes.start[t]; i < writes.start[t + 1]; i++) {
+      const v = writes.members[i];
+      const current = this.#store[keyOf[v]];
+      if (current !== v && this.#neededUntil(current, t) >= deadline) return true;
+      const until = this.#neededUntil(v, t);
+      if (until < deadline) continue;
+      for (const other of pending)
+        if (other !== t && this.#return[other] < until && this.#writeTo(other, keyOf[v]) >= 0) return true;
     }
     return false;
   }
 
-  /** Whether a transaction that has not been executed writes a version before a reader has to return. */
-  #isRestored(k: number, version: number, reader: number): boolean {
-    const { start, kind, key, value } = this.#txns;
-    for (const [list, from] of [
-      [this.#certain, this.#first],
-      [this.#optional, 0],
-    ] as const)
-      for (let i = from; i < list.length; i++) {
-        const t = list[i];
-        if (this.#call[t] > this.#return[reader]) break;
-        if (this.#isDone[t] || t === reader) continue;
-        for (let m = start[t]; m < start[t + 1]; m++)
-          if (kind[m] === WRITE && key[m] === k && value[m] === version) return true;
-      }
-    return false;
+  /** The last call of a remaining reader of a value that returns before any writer of it other than `t` is called, or −1. */
+  #neededUntil(v: number, t: number): number {
+    const { start, members } = this.#readers;
+    const restored = this.#nextWrite(v, t);
+    let until = -1;
+    for (let i = this.#firstReader[v]; i < start[v + 1] && this.#return[members[i]] < restored; i++)
+      if (members[i] !== t && this.#isDone[members[i]] === 0) until = Math.max(until, this.#call[members[i]]);
+    return until;
   }
 
-  /** Whether a pending transaction reads a version that it writes and that is not in the store. */
-  #helps(t: number, pending: readonly number[]): boolean {
-    const { start, kind, key, value } = this.#txns;
-    for (let m = start[t]; m < start[t + 1]; m++) {
-      if (kind[m] !== WRITE || this.#store[key[m]] === value[m]) continue;
-      for (const other of pending) {
-        const read = this.#firstRead(other, key[m]);
-        if (read >= 0 && value[read] === value[m]) return true;
-      }
-    }
-    return false;
-  }
-
-  /** The read of a key before any write to it, or −1. */
-  #firstRead(t: number, k: number): number {
-    const { start, kind, key } = this.#txns;
-    for (let m = start[t]; m < start[t + 1]; m++)
-      if (key[m] === k && (kind[m] === READ || kind[m] === WRITE)) return kind[m] === READ ? m : -1;
-    return -1;
-  }
-
-  #writes(t: number): boolean {
-    const { start, kind } = this.#txns;
-    for (let m = start[t]; m < start[t + 1]; m++) if (kind[m] === WRITE) return true;
-    return false;
-  }
-
-  #canExecute(t: number): boolean {
-    const startedAt = this.#startedAt[t];
-    return startedAt >= 0 ? !this.#isOverwrittenSince(t, startedAt) : this.#canRead(t);
-  }
-
-  #isOverwrittenSince(t: number, position: number): boolean {
-    const { start, kind, key } = this.#txns;
-    for (let m = start[t]; m < start[t + 1]; m++)
-      if (kind[m] === WRITE && this.#writtenAt[key[m]] >= position) return true;
-    return false;
+  /** The first call of a remaining writer of a value other than `t`, or {@link OPEN}. */
+  #nextWrite(v: number, t: number): number {
+    const { start, members } = this.#writers;
+    for (let i = this.#firstWriter[v]; i < start[v + 1]; i++)
+      if (members[i] !== t && this.#isDone[members[i]] === 0) return this.#call[members[i]];
+    return OPEN;
   }
 
   #canRead(t: number): boolean {
-    const { start, kind, key, value, outcome } = this.#txns;
-    for (let m = start[t]; m < start[t + 1]; m++) {
-      const k = key[m];
-      if (isRefusal(this.#txns, m) && this.#store[k] === value[m]) return false;
-      if (outcome[t] === OK ? kind[m] !== READ : !isRequirement(this.#txns, m)) continue;
-      if (this.#lastOwn(t, k, m) !== value[m]) return false;
+    const { reads, keyOf } = this.#accesses;
+    for (let i = reads.start[t]; i < reads.start[t + 1]; i++) {
+      const v = reads.members[i];
+      if (v < 0 ? this.#store[keyOf[~v]] === ~v : this.#store[keyOf[v]] !== v) return false;
     }
     return true;
   }
 
-  /** The version of a key before a step of a transaction. */
-  #lastOwn(t: number, k: number, before: number): number {
-    const { start, kind, key, value } = this.#txns;
-    for (let m = before - 1; m >= start[t]; m--) if (key[m] === k && kind[m] === WRITE) return value[m];
-    return this.#store[k];
-  }
-
-  #execute(t: number): void {
-    if (this.#snapshot) this.#startOthers(t);
-    const { start, kind, key, value, outcome } = this.#txns;
-    const replaced: [number, number, number][] = [];
-    const position = this.#changes.length;
-    for (let m = start[t]; m < start[t + 1]; m++) {
-      this.#budget.step(1);
-      if (kind[m] !== WRITE) continue;
-      const k = key[m];
-      replaced.push([k, this.#store[k], this.#writtenAt[k]]);
-      this.#put(k, value[m]);
-      this.#writtenAt[k] = position;
+  /** Whether each value that it reads is in the store, or can be written before it returns. */
+  #canReadLater(t: number): boolean {
+    const { reads, keyOf } = this.#accesses;
+    for (let i = reads.start[t]; i < reads.start[t + 1]; i++) {
+      const v = reads.members[i];
+      if (v >= 0 && this.#store[keyOf[v]] !== v && this.#nextWrite(v, t) >= this.#return[t]) return false;
     }
-    if (outcome[t] === OK) this.#countReads(t, -1);
-    this.#isDone[t] = 1;
-    this.#done ^= hash(t);
-    if (outcome[t] === OK) this.#remaining--;
-    this.#changes.push({ transaction: t, isStart: false, replaced });
+    return true;
   }
 
-  /** Lets pending transactions read whose reads would become wrong, if they can still write afterwards. */
-  #startOthers(t: number): void {
-    const { start, kind, key, value } = this.#txns;
-    const written = new Map<number, number>();
-    for (let m = start[t]; m < start[t + 1]; m++) if (kind[m] === WRITE) written.set(key[m], value[m]);
-    const isHarmed = (other: number): boolean => {
-      let reads = false;
-      for (let m = start[other]; m < start[other + 1]; m++) {
-        const next = written.get(key[m]);
-        if (next === undefined) continue;
-        if (kind[m] === WRITE) return false;
-        reads ||= kind[m] === READ && next !== value[m];
-      }
-      return reads;
-    };
-    let deadline = OPEN;
-    for (let i = this.#first; i < this.#certain.length; i++) {
-      const other = this.#certain[i];
-      if (this.#isDone[other]) continue;
-      if (this.#call[other] >= deadline) break;
-      deadline = Math.min(deadline, this.#return[other]);
-      if (other === t || this.#startedAt[other] >= 0 || !isHarmed(other) || !this.#canRead(other)) continue;
-      this.#startedAt[other] = this.#changes.length;
-      this.#done ^= hash(~other);
-      this.#changes.push({ transaction: other, isStart: true, replaced: [] });
-    }
+  /** The value that a transaction writes to a key, or −1. */
+  #writeTo(t: number, k: number): number {
+    const { writes, keyOf } = this.#accesses;
+    for (let i = writes.start[t]; i < writes.start[t + 1]; i++)
+      if (keyOf[writes.members[i]] === k) return writes.members[i];
+    return -1;
   }
 
-  #undo(): void {
-    const { transaction, isStart, replaced } = this.#changes.pop() as Change;
-    if (isStart) {
-      this.#startedAt[transaction] = -1;
-      this.#done ^= hash(~transaction);
-      return;
-    }
-    for (const [k, version, writtenAt] of replaced.toReversed()) {
-      this.#put(k, version);
-      this.#writtenAt[k] = writtenAt;
-    }
-    this.#isDone[transaction] = 0;
-    this.#done ^= hash(transaction);
-    if (this.#txns.outcome[transaction] !== OK) return;
-    this.#countReads(transaction, 1);
-    this.#remaining++;
-    this.#first = Math.min(this.#first, this.#rank[transaction]);
-  }
-
-  #put(k: number, version: number): void {
-    this.#hashContents(k);
-    this.#store[k] = version;
-    this.#hashContents(k);
-  }
-
-  /** Adds the version of a key to the hash, or removes it. Versions that are not read any more are equal. */
-  #hashContents(k: number): void {
-    const version = this.#store[k];
-    if (version < 0 || this.#readsLeft[version] > 0)
-      this.#contents ^= hash(Math.imul(k + 1, 0x9e3779b1) ^ version);
-  }
-
-  #countReads(t: number, by: 1 | -1): void {
-    const { start, kind, key, value } = this.#txns;
-    for (let m = start[t]; m < start[t + 1]; m++) {
-      const v = value[m];
-      if (kind[m] !== READ || v < 0) continue;
-      const k = key[m];
-      if (this.#store[k] === v) this.#hashContents(k);
-      this.#readsLeft[v] += by;
-      if (this.#store[k] === v) this.#hashContents(k);
-    }
+  #writeSameKey(t: number, other: number): boolean {
+    const { writes, keyOf } = this.#accesses;
+    for (let i = writes.start[t]; i < writes.start[t + 1]; i++)
+      if (this.#writeTo(other, keyOf[writes.members[i]]) >= 0) return true;
+    return false;
   }
 
   #moves(): Int32Array {
-    if (!this.#snapshot) return Int32Array.from(this.#changes, ({ transaction }) => transaction);
-    return Int32Array.from(
-      this.#changes.flatMap(({ transaction, isStart }) => {
-        if (isStart) return [2 * transaction];
-        const hasRead = this.#startedAt[transaction] >= 0;
-        return hasRead ? [2 * transaction + 1] : [2 * transaction, 2 * transaction + 1];
-      }),
-    );
+    const order = this.#order;
+    if (!this.#snapshot) return Int32Array.from(order);
+    return grouped(order.length, (add) => {
+      for (const t of order) add(this.#readAt[t], 2 * t);
+      for (let i = 0; i < order.length; i++) add(i, 2 * order[i] + 1);
+    }).members;
   }
 }
 

@@ -1,11 +1,15 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { runs, unlimited } from '../../linearizable/testing/reference-comparison.ts';
+import { replicatedHistory } from '../../testing/replicated-history.ts';
 import { fromSimulation, simulatedTransactions, type Simulation } from '../../testing/transaction-history.ts';
+import { Budget } from '../../tools/budget.ts';
 import type { Transactions } from '../columns.ts';
 import type { Level } from '../levels.ts';
+import { replay, replaySnapshots, respects } from '../replay.ts';
 import { committedByForce, serializableByForce, snapshotIsolatedByForce } from '../testing/brute-force.ts';
 import { NO_READS, type TransactionVerdict } from '../verdict.ts';
+import { executionOrder } from './execution.ts';
 import { asRegisters } from './initial-writes.ts';
 import { decideWithDeletes } from './open-sources.ts';
 import { checkRwRegister } from './rw-register.ts';
@@ -66,7 +70,43 @@ test('what the guessed sources of reads of deleted keys decide agrees with brute
   expect([...seen]).toEqual(expect.arrayContaining([true, false]));
 });
 
+test('execution finds only orders that replay in real time, and finds one if there is one and all outcomes are known', () => {
+  const seen = new Set<unknown>();
+  fc.assert(
+    fc.property(smallLoads, fc.constantFrom(0, 0.2), fc.constantFrom(2, 3, 9), (load, crashed, values) => {
+      const txns = asRegisters(historyWith({ ...load, crashed }, (value) => value % values || null));
+      for (const [snapshot, replayed, byForce] of [
+        [false, replay, serializableByForce],
+        [true, replaySnapshots, snapshotIsolatedByForce],
+      ] as const) {
+        const order = executionOrder(txns, snapshot, new Budget());
+        seen.add(order !== undefined);
+        if (order || crashed === 0) expect(order !== undefined).toBe(byForce(txns, 'real time'));
+        if (order) expect(replayed(txns, order)).toBeUndefined();
+        if (order && !snapshot) expect(respects(txns, order, 'real time')).toBeUndefined();
+      }
+    }),
+    { numRuns: Math.max(runs(200), 100) },
+  );
+  expect([...seen]).toEqual(expect.arrayContaining([true, false]));
+});
+
 const LONG = { transactions: 1000, clients: 10, seed: 1, crashed: 0.01 };
+
+test.for([10, 30])(
+  'execution needs few attempts for a long history with deletes of %i clients',
+  (clients) => {
+    const txns = historyWith({ ...LONG, clients, isolation: 'snapshot' }, (value) =>
+      value % 5 === 0 ? null : value,
+    );
+    expect(executionOrder(asRegisters(txns), true, new Budget(), txns.length)).toBeDefined();
+  },
+);
+
+test('a long history with deletes and old snapshots is decided at snapshot isolation', () => {
+  const load = { store: 'snapshot', transactions: 1000, steps: 4, keys: 300, deletes: 0.2, seed: 1 } as const;
+  expect(quickly(fromSimulation(replicatedHistory(load)), 'snapshot isolation').valid).toBe(true);
+});
 
 test('a long history with deletes is decided at snapshot isolation', () => {
   const verdictOn = (isolation: Simulation['isolation']): TransactionVerdict =>

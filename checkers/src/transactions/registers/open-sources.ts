@@ -28,6 +28,8 @@ import {
 import { replaySnapshots } from '../replay.ts';
 import { summary, type TransactionVerdict } from '../verdict.ts';
 import { committedSources } from './committed-sources.ts';
+import { executionOrder } from './execution.ts';
+import { asRegisters } from './initial-writes.ts';
 import type { OrderRequirement } from './minimal-core.ts';
 import { withChainWriters } from './schedule/chain-writers.ts';
 import { lastWriteTo } from './register-reads.ts';
@@ -90,10 +92,11 @@ const MAX_CONFLICTS = 20_000;
 const MAX_UNDOS = 16;
 
 /**
- * Decides a level that needs an order, for a history with unique values and deletes. An order that explains the reads with a certain
- * source suggests the source of each read that found nothing, and {@link judgeSources} repairs the wrong guesses. It looks for an order
- * in real time first, which most databases have, and then for one in which only the writes respect it. A violation is found only
- * among the reads with a certain source. `undefined` if there is neither such a violation nor such an order.
+ * Decides a level that needs an order, for a history with unique values and deletes. Most databases have an order in real time, which
+ * {@link executionOrder} usually finds in one pass. Otherwise an order that explains the reads with a certain source suggests the source
+ * of each read that found nothing, and {@link judgeSources} repairs the wrong guesses: first for an order in real time, and then for one
+ * in which only the writes respect it. A violation is found only among the reads with a certain source. `undefined` if there is neither
+ * such a violation nor such an order.
  */
 export function decideWithDeletes(
   txns: Transactions,
@@ -101,29 +104,38 @@ export function decideWithDeletes(
   check: CheckUnique,
   context: CheckContext | undefined,
 ): TransactionVerdict | undefined {
-  const open = new OpenReads(txns);
-  const certain = withChosenSources(open, txns, open.certain);
   const required = requirementOf(level);
   const snapshot = required.class !== 'any';
-  const prove = (family: Family): TransactionVerdict | undefined => {
-    const isProven = withinBudget(
-      () => hasOrder(txns, certain, { family, snapshot }, context),
-      () => false,
-    );
-    if (!isProven) return undefined;
+  const proveBy = (family: Family, findsOrder: () => boolean): TransactionVerdict | undefined => {
+    if (!withinBudget(findsOrder, () => false)) return undefined;
     const levels = consistencyMap([], [weakestForbidding({ family, class: snapshot ? 'fork' : 'any' })]);
     const facts = { transactions: txns.length, ...summary(levels) };
     return { ...verdictFrom(`rw-register ${level}`, { facts }), levels };
   };
+  const isProvable = txns.timed && txns.kind.includes(READ);
+  const executed = isProvable && proveBy('realtime', () => canBeExecuted(txns, snapshot, context));
+  if (executed) return executed;
+
+  const open = new OpenReads(txns);
+  const certain = withChosenSources(open, txns, open.certain);
+  const prove = (family: Family): TransactionVerdict | undefined =>
+    proveBy(family, () => hasOrder(txns, certain, { family, snapshot }, context));
   const refute = (): TransactionVerdict | undefined => {
     const verdict = check(certain);
     if (verdict.valid !== false) return undefined;
     return withLevels(verdict, (each) => (verdict.levels[each] === 'refuted' ? 'refuted' : 'unknown'));
   };
-  if (!txns.timed || !txns.kind.includes(READ)) return refute();
+  if (!isProvable) return refute();
   return (
-    prove('realtime') ?? refute() ?? (required.family === 'realtime' ? undefined : prove(required.family))
+    prove('realtime') ?? (required.family === 'realtime' ? undefined : prove(required.family)) ?? refute()
   );
+}
+
+/** Whether {@link executionOrder} finds an order in real time. It needs no sources. */
+function canBeExecuted(txns: Transactions, snapshot: boolean, context: CheckContext | undefined): boolean {
+  const registers = asRegisters(txns);
+  const order = executionOrder(registers, snapshot, new Budget(context), txns.length);
+  return order !== undefined && replaySnapshots(registers, movesOf(order, snapshot)) === undefined;
 }
 
 /** Whether an order was found for some sources. `certain` is the history without the reads that have several. */
