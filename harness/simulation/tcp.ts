@@ -84,8 +84,8 @@ class Stream {
 
   send(bytes: number, arrive: () => void, retries: Segment['retries'] = RETRIES.data, lateMs = 0): void {
     const [sender, sentAt] = [this.#context.kernelOf(this.#from), this.#network.now];
-    const segment = { sender, sentAt, bytes, retries, arrive, ...this.#transmit(bytes) };
-    segment.arrivesAt += lateMs;
+    const { outcome, arrivesAt } = this.#transmit(bytes);
+    const segment = { sender, sentAt, bytes, retries, arrive, outcome, arrivesAt: arrivesAt + lateMs };
     if (this.#segments.push(segment) === 1) this.#await(segment, 0);
   }
 
@@ -242,7 +242,7 @@ export class Tcp {
       return;
     }
     for (let at = 0; at < bytes.length; at += SEGMENT_BYTES) {
-      const segment = bytes.subarray(at, at + SEGMENT_BYTES);
+      const segment = bytes.length > SEGMENT_BYTES ? bytes.subarray(at, at + SEGMENT_BYTES) : bytes;
       this.#write(endpoint, segment, this.#splitOf(endpoint, segment.length, at === 0 ? writes : []));
     }
   }
@@ -438,8 +438,11 @@ export class Tcp {
   }
 }
 
+const KIND_BYTES = 40;
+
 /** The kind of a message is guessed from its first words: `POST /vote`, `type:append`. Binary messages are all of one kind. */
 export function kindOf(bytes: Uint8Array): string {
-  const text = String.fromCharCode(...bytes.subarray(0, 40)).replaceAll(/["{[]/g, '');
+  const start = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.subarray(0, KIND_BYTES));
+  const text = start.toString('latin1', 0, KIND_BYTES).replaceAll(/["{[]/g, '');
   return /^(?:[A-Z]+ \/[a-zA-Z-]*|[a-zA-Z_]+(?:: ?[a-zA-Z_]+)?)/.exec(text)?.[0] ?? 'a message';
 }

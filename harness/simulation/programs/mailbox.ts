@@ -1,6 +1,7 @@
 /** Saved before a program's thread replaces them. */
 const { notify, wait } = Atomics;
 const { parse, stringify } = JSON;
+const { allocUnsafe, byteLength } = Buffer;
 
 /** The most bytes in one turn. */
 const MAX_BYTES = 2 ** 30;
@@ -74,7 +75,7 @@ export class Mailbox<Out extends readonly unknown[], In extends readonly unknown
     const isNewWord = canBeWord && words.size < MAX_WORDS;
     if (isNewWord) words.set(part, words.size);
     const text = stringify(part) ?? 'null';
-    const length = Buffer.byteLength(text);
+    const length = byteLength(text);
     const at = this.#begin(isNewWord ? NEW_WORD : TEXT, length, length);
     this.#bytes.write(text, at);
   }
@@ -101,8 +102,8 @@ export class Mailbox<Out extends readonly unknown[], In extends readonly unknown
     const at = this.#take(number);
     if (type === BYTES) {
       // A copy, because the next turn overwrites it. Buffers of the pool share their memory.
-      const copy = Buffer.allocUnsafe(number);
-      this.#bytes.copy(copy, 0, at, at + number);
+      const copy = allocUnsafe(number);
+      copy.set(new Uint8Array(this.memory, at, number));
       return copy;
     }
     const value: unknown = parse(this.#bytes.toString('utf8', at, at + number));

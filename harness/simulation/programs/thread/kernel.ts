@@ -62,7 +62,8 @@ export function awaitLaunch(isFirst: boolean): void {
 
 /** Wait for the next turn. Returns its events. */
 function receive(): readonly Event[] {
-  const [time, ...events] = mailbox.receive() as [Extract<Event, { 0: 'time' }>, ...Event[]];
+  const events = mailbox.receive() as Event[];
+  const time = events.shift() as Extract<Event, { 0: 'time' }>;
   if (events[0]?.[0] === 'start') launch = events[0][1];
   clock.wall = time[1];
   clock.monotonic = Math.max(clock.monotonic, launch.uptimeMs + time[2]);

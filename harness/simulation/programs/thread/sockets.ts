@@ -74,7 +74,7 @@ class TCP {
   #unconfirmedBytes = 0;
   #probedBytes = 0;
   #unread: SocketEvent[] = [];
-  #keepAlive = '';
+  #keepAlive: readonly number[] = [];
   #userBuffer: Uint8Array | undefined;
 
   getAsyncId(): number {
@@ -164,8 +164,8 @@ class TCP {
         : PROBES.linux;
     const setting = [isOn ? 1000 * idle : 0, 1000 * interval, count] as const;
     // An HTTP agent makes it after each request.
-    if (String(setting) !== this.#keepAlive) call('keep-alive', this.id, ...setting);
-    this.#keepAlive = String(setting);
+    if (setting.some((part, i) => part !== this.#keepAlive[i])) call('keep-alive', this.id, ...setting);
+    this.#keepAlive = setting;
     return 0;
   }
 
@@ -185,16 +185,16 @@ class TCP {
   }
 
   writev(request: Internal, chunks: Internal[], areBuffers: boolean): unknown {
-    if (areBuffers) return this.write(request, Buffer.concat(chunks));
+    if (areBuffers) return this.write(request, Buffer.concat(chunks), true);
     const parts: Uint8Array[] = [];
     // Each chunk is followed by its encoding.
     for (let i = 0; i < chunks.length; i += 2)
       parts.push(typeof chunks[i] === 'string' ? Buffer.from(chunks[i], chunks[i + 1]) : chunks[i]);
-    return this.write(request, Buffer.concat(parts));
+    return this.write(request, Buffer.concat(parts), true);
   }
 
   /** Since Node 26, `request` is null, and a write that does not complete at once returns one. */
-  write(request: Internal, bytes: Uint8Array): unknown {
+  write(request: Internal, bytes: Uint8Array, isCopy = false): unknown {
     const { streamBaseState: state, kBytesWritten, kLastWriteWasAsync, kLastWriteErr } = streams;
     state[kBytesWritten] = bytes.length;
     state[kLastWriteWasAsync] = 0;
@@ -206,17 +206,21 @@ class TCP {
     this.bytesWritten += bytes.length;
     // The length of a handshake is not reproducible, so it must rarely decide anything.
     if (beginsTls(bytes)) this.#bufferBytes = this.#probeBytes = BUFFER.mostBytes;
-    if (this.#send(bytes)) return 0;
+    if (this.#send(bytes, isCopy)) return 0;
     this.#writing = request ?? { writeStatus: null };
     state[request ? kLastWriteWasAsync : kLastWriteErr] = request ? 1 : 0;
     return request ? 0 : this.#writing;
   }
 
-  /** Give the kernel as many bytes as it takes. Returns whether these were all. */
-  #send(bytes: Uint8Array): boolean {
+  /**
+   * Give the kernel as many bytes as it takes. Returns whether these were all.
+   *
+   * @param isCopy otherwise they are copied, because the program may change its buffer before the end of the turn.
+   */
+  #send(bytes: Uint8Array, isCopy = false): boolean {
     const taken = Math.min(bytes.length, this.#bufferBytes - this.#unconfirmedBytes);
-    // A copy, because the program may change its buffer before the end of the turn.
-    if (taken > 0) call('write', this.id, Buffer.from(bytes.subarray(0, taken)));
+    const part = taken < bytes.length ? bytes.subarray(0, taken) : bytes;
+    if (taken > 0) call('write', this.id, isCopy ? part : Buffer.from(part));
     this.#unconfirmedBytes += taken;
     this.writeQueueSize = bytes.length - taken;
     this.#unsent = taken < bytes.length ? bytes.subarray(taken) : NO_BYTES;
@@ -328,14 +332,16 @@ class TCP {
 
 const writeString = (encoding: BufferEncoding) =>
   function (this: TCP, request: unknown, text: string): unknown {
-    return this.write(request, Buffer.from(text, encoding));
+    return this.write(request, Buffer.from(text, encoding), true);
   };
 const ignoreOption = (): number => 0;
 
 Object.assign(TCP.prototype, {
   bind6: TCP.prototype.bind,
   connect6: TCP.prototype.connect,
-  writeBuffer: TCP.prototype.write,
+  writeBuffer(this: TCP, request: unknown, bytes: Uint8Array): unknown {
+    return this.write(request, bytes);
+  },
   writeUtf8String: writeString('utf8'),
   writeAsciiString: writeString('latin1'),
   writeLatin1String: writeString('latin1'),
