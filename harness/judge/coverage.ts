@@ -1,6 +1,7 @@
 import type { History } from 'knossos-js';
 import { INFO, OK } from 'knossos-js/results';
 import { disturbingFaults, injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
+import { lowerBound } from '../support/lower-bound.ts';
 
 /** How much of the system the operations of a run have tested. */
 export interface Coverage {
@@ -77,12 +78,19 @@ function leastTested(
   faults: readonly RecordedFault[],
 ): Coverage['leastTestedFault'] {
   if (faults.length === 0) return undefined;
-  const returns = returnTime.slice().sort();
+  const starts = Float64Array.from(faults, ({ from }) => nanoseconds(from)).sort();
+  /** For each of `starts`, the number of operations that have ended before it. */
+  const ended = new Float64Array(starts.length + 1);
+  for (let id = 0; id < returnTime.length; id++) {
+    const time = returnTime[id] as number;
+    ended[lowerBound(0, starts.length, (i) => (starts[i] as number) <= time)]!++;
+  }
+  for (let i = 1; i < starts.length; i++) ended[i]! += ended[i - 1] as number;
   return faults
     .map((fault) => {
       const { from, to = Infinity } = fault;
       const called = countBelow(callTime, nanoseconds(to) + 1);
-      return { fault, operations: called - countBelow(returns, nanoseconds(from)) };
+      return { fault, operations: called - (ended[countBelow(starts, nanoseconds(from))] as number) };
     })
     .reduce<Coverage['leastTestedFault']>(
       (least, one) =>

@@ -153,9 +153,14 @@ function silenceOf(
   if (main === undefined) return undefined;
   const { callTime, returnTime, outcome } = history;
   const end = Math.min(main.to, marks.at(-1)?.time ?? 0);
-  const isAnswer = (time: number, id: number): boolean =>
-    outcome[id] === OK && time > main.from && time < end && isWrite(id);
-  const answers = returnTime.filter(isAnswer).sort();
+  // `filter` would first collect them as objects, which take three times the memory.
+  const room = new Float64Array(history.length);
+  let count = 0;
+  for (let id = 0; id < history.length; id++) {
+    const time = returnTime[id] as number;
+    if (outcome[id] === OK && time > main.from && time < end && isWrite(id)) room[count++] = time;
+  }
+  const answers = room.subarray(0, count).sort();
   const isAffected = (node: string | undefined, time: number): boolean =>
     losses.some((loss) => loss.from <= time && time < loss.to && loss.nodes.includes(node as string));
   const times = [...new Set(losses.flatMap(({ from, to }) => [from, to]))].toSorted((a, b) => a - b);

@@ -180,7 +180,6 @@ export class TableBuilder<Ops extends Operations = Operations> {
     // The first access to memory is slow, so columns are not copied. That of further rows was never used, and therefore does not exist.
     const columns = mapColumns(this.#columns, (column) => column.subarray(0, this.#length));
     if (this.#withSession < this.#length || hasOverlappingSession(columns)) columns.session = columns.process;
-    const lists = this.encoder.lists.finish();
     return historyWith({
       length: this.#length,
       names: this.names.entries,
@@ -188,7 +187,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
       nodes: this.nodes.entries,
       errors: this.errors.entries,
       ...(this.#redirectedReads && { redirectedReads: this.#redirectedReads }),
-      values: lists ? Object.assign(this.encoder.values, { lists }) : this.encoder.values,
+      values: this.encoder.finish(),
       ...columns,
     });
   }

@@ -11,8 +11,8 @@ test('any JSON value can be decoded from its code, and equal values have equal c
       const values = JSON.parse(JSON.stringify(raw)) as unknown[];
       const encoder = new ValueEncoder();
       const codes = values.map((value) => encoder.encode(value));
-      expect(codes.map((code) => decode(code, encoder.values))).toEqual(values);
-      const same = sameCodes(encoder.values) ?? ((code: number) => code);
+      expect(codes.map((code) => decode(code, encoder.finish()))).toEqual(values);
+      const same = sameCodes(encoder.finish()) ?? ((code: number) => code);
       for (const [i, a] of values.entries())
         for (const [j, b] of values.entries())
           expect(same(codes[i]) === same(codes[j])).toBe(canonical(a) === canonical(b));
@@ -20,10 +20,23 @@ test('any JSON value can be decoded from its code, and equal values have equal c
   );
 });
 
+test('pairs of integers are decoded from their codes, and only equal pairs have equal codes', () => {
+  const half = fc.oneof(fc.integer({ min: -3, max: 3 }), fc.integer(), fc.constant(null));
+  fc.assert(
+    fc.property(fc.array(fc.tuple(half, half), { maxLength: 200, size: 'max' }), (pairs) => {
+      const encoder = new ValueEncoder();
+      const codes = pairs.map((pair) => encoder.encode(pair));
+      const values = structuredClone(encoder.finish());
+      expect(codes.map((code) => decode(code, values))).toEqual(pairs);
+      expect(new Set(codes).size).toBe(new Set(pairs.map(canonical)).size);
+    }),
+  );
+});
+
 test('integers below 2³⁰ are their own code, and larger ones can be decoded', () => {
   const encoder = new ValueEncoder();
   for (const n of [0, -1, 2 ** 30 - 1, -(2 ** 30), 2 ** 30, 2 ** 31, -(2 ** 31), 2 ** 53, 0.5])
-    expect(decode(encoder.encode(n), encoder.values)).toBe(n);
+    expect(decode(encoder.encode(n), encoder.finish())).toBe(n);
   expect(encoder.encode(7)).toBe(7);
 });
 

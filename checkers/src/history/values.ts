@@ -8,6 +8,7 @@
  *   −2³¹          no value (a read has no input, an unknown outcome has no output)
  *   −2³⁰ … 2³⁰−1  the integer itself
  *   2³⁰ + i       entry i of the dictionary: null, true, false, then other values
+ *   2³⁰ + 2²⁸ + i pair i of two such integers: see packed-pairs.ts
  *   2³⁰ + 2²⁹ …   the steps of a transaction: see packed-lists.ts
  * ```
  *
@@ -17,19 +18,25 @@
  */
 
 import { FIRST_LIST, ListPacker, unpackList } from './packed-lists.ts';
+import { PairPacker } from './packed-pairs.ts';
 
 export const NOTHING: number = -(2 ** 31);
 const DICTIONARY = 2 ** 30;
 export const NULL: number = DICTIONARY;
 export const TRUE: number = DICTIONARY + 1;
 export const FALSE: number = DICTIONARY + 2;
+export const FIRST_PAIR: number = DICTIONARY + 2 ** 28;
 
-/** The dictionary. `lists` contains those lists that are packed. */
-export type Values = readonly unknown[] & { readonly lists?: Int32Array };
+/** The dictionary. `lists` and `pairs` contain the values that are packed. */
+export type Values = readonly unknown[] & { readonly lists?: Int32Array; readonly pairs?: Int32Array };
 
 /** The value of a code. Do not mutate it: rows share it. */
 export function decode(code: number, values: Values): unknown {
   if (code >= FIRST_LIST && values.lists) return unpackList(values.lists, code, values);
+  if (code >= FIRST_PAIR && values.pairs) {
+    const at = 2 * (code - FIRST_PAIR);
+    return [values.pairs[at], values.pairs[at + 1]];
+  }
   if (code >= DICTIONARY) return values[code - DICTIONARY];
   return code === NOTHING ? undefined : code;
 }
@@ -45,8 +52,9 @@ export class Encoded {
 
 /** Assigns codes to the values of one table. */
 export class ValueEncoder {
-  readonly values: unknown[] = [null, true, false];
   readonly lists: ListPacker = new ListPacker();
+  readonly #values: unknown[] = [null, true, false];
+  readonly #integerPairs = new PairPacker();
   readonly #codes = new Map<string | number | bigint, number>();
   readonly #pairs = new Map<number | string, number>();
 
@@ -69,6 +77,8 @@ export class ValueEncoder {
 
   /** The code of the pair `[first, second]`, given the codes of both halves. */
   pair(firstCode: number, secondCode: number, first: unknown, second: unknown): number {
+    if (isInteger(firstCode) && isInteger(secondCode))
+      return FIRST_PAIR + this.#integerPairs.numberOf(firstCode, secondCode);
     // Two codes below 2²⁵ fit into one number, which is a faster key than a string.
     const key =
       Math.abs(firstCode) < 2 ** 25 && Math.abs(secondCode) < 2 ** 25
@@ -82,8 +92,14 @@ export class ValueEncoder {
     return code;
   }
 
+  /** The dictionary of all values that have a code. */
+  finish(): Values {
+    const [lists, pairs] = [this.lists.finish(), this.#integerPairs.finish()];
+    return Object.assign(this.#values, lists && { lists }, pairs && { pairs });
+  }
+
   append(value: unknown): number {
-    return DICTIONARY + this.values.push(value) - 1;
+    return DICTIONARY + this.#values.push(value) - 1;
   }
 
   #number(value: number): number {
@@ -101,6 +117,9 @@ export class ValueEncoder {
     return code;
   }
 }
+
+/** Whether a code is the integer itself. */
+const isInteger = (code: number): boolean => code < DICTIONARY && code !== NOTHING;
 
 export function isScalar(value: unknown): boolean {
   return value === null || typeof value !== 'object';
@@ -123,7 +142,7 @@ export function sameCodes(values: Values): ((code: number) => number) | undefine
     return DICTIONARY + index;
   });
   return (code) => {
-    if (code < DICTIONARY) return code;
+    if (code < DICTIONARY || (code >= FIRST_PAIR && code < FIRST_LIST)) return code;
     if (!lists || code < FIRST_LIST) return canonicalCodes[code - DICTIONARY];
     const key = canonical(decode(code, values));
     const known = first.get(key);

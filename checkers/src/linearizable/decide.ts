@@ -29,7 +29,7 @@ const BYTES_PER_OPERATION = 100;
  * A longer history is decided in about {@link PARTS} parts, each of which costs a pass over the keys. Parts of a shorter one save
  * nothing, because V8 frees their arrays only after some 80 MB.
  */
-const WHOLE_ROWS_MAX = 2 ** 21;
+const WHOLE_ROWS_MAX = 2 ** 20;
 const PARTS = 128;
 const WITNESS = 'the order reported by the system';
 

@@ -26,6 +26,15 @@ const objects: readonly (readonly [Model<never, unknown>, readonly OperationChoi
   [
     [models.register, [read, write]],
     [models.casRegister, [read, write, cas]],
+    // Pairs as values, which compare-and-sets have inside of pairs.
+    [
+      models.casRegister,
+      [
+        { ...read, answers: [null, pairs[1], pairs[2]] },
+        { ...write, inputs: [pairs[1], pairs[2]] },
+        { ...cas, inputs: [pairs.slice(1, 3), pairs.slice(1, 3).toReversed()] },
+      ],
+    ],
     [
       models.mutex,
       [

@@ -1,6 +1,7 @@
 import { constants, deflateRawSync } from 'node:zlib';
 import type { Anomaly, History } from 'knossos-js';
 import { isCallback } from '../../record/callback-process.ts';
+import { decode } from 'knossos-js/authoring';
 import { escapeControls } from 'knossos-js/results';
 import { leaves } from '../../record/leaves.ts';
 import { mainPhase } from '../../record/main-phase.ts';
@@ -80,7 +81,7 @@ export function embed(
           totalsOf({ start: callTime, end: returnTime, outcome, duration: seconds * 1e6 }, undefined, 1000),
         ),
       );
-    const own = html`${template('manifest', JSON.stringify(manifest))}${templatesOf(columns)}${totals}`;
+    const own = html`${template('manifest', JSON.stringify(manifest))}${columns}${totals}`;
     const bytes = bytesOf(own);
     if (bytes <= room || most <= LEAST_OPERATIONS)
       return { templates: html`${own}${ofNodes}`, operations: rows.length };
@@ -209,14 +210,14 @@ function summaryOf({ cycle = [], summary, explanation }: Anomaly): string {
 
 /**
  * The columns of some rows, with times in microseconds, and every value that is not a number as an index into `words`. The lists have
- * only what these rows use.
+ * only what these rows use. Each column is compressed before the next is made, because all together would be larger than the history.
  */
 function columnsOf(
   history: History,
   rows: Int32Array,
   seconds: number,
   hasStates: boolean,
-): { readonly columns: Numbers<OperationColumns> } & Pick<
+): { readonly columns: readonly Html[] } & Pick<
   Manifest,
   'keys' | 'errors' | 'words' | 'keysOfWords' | 'nullCode'
 > {
@@ -227,45 +228,49 @@ function columnsOf(
     return WORD + index;
   };
   const { values, callTime, returnTime } = history;
-  const { length } = rows;
-  const of = (column: ArrayLike<number>): Int32Array => rows.map((id) => column[id] as number);
-  // Numbers are their own codes, also in the page.
-  const input = of(history.input);
-  const second = new Int32Array(length).fill(NOTHING);
   const keysOfWords: Record<number, readonly string[]> = {};
-  for (const [row, code] of input.entries()) {
-    if (code < WORD) continue;
-    const value = values[code - WORD];
-    const [first = wordCode(formatInput(value)), other = NOTHING] = pair(value);
-    [input[row], second[row]] = [first, other];
+  // Numbers are their own codes, also in the page.
+  const input = (id: number): number => {
+    const code = history.input[id] as number;
+    if (code < WORD) return code;
+    const value = decode(code, values);
+    const [first = wordCode(formatInput(value))] = pair(value);
     const steps = hasStates ? microOperationsOf(value) : undefined;
     if (steps) keysOfWords[first - WORD] = [...new Set(steps.map(([, key]) => formatKey(key as string)))];
-  }
-  const names = of(history.f);
-  const output = of(history.output).map((code, row) => {
+    return first;
+  };
+  const output = (id: number): number => {
+    const code = history.output[id] as number;
     if (code < WORD) return code;
-    const value = values[code - WORD];
-    return wordCode(value === null ? null : formatOutput(history.names[names[row] as number], value));
-  });
+    const value = decode(code, values);
+    return wordCode(value === null ? null : formatOutput(history.names[history.f[id] as number], value));
+  };
   const microseconds = (nanoseconds: number): number =>
     Math.round(Math.min(nanoseconds, seconds * 1e9) / 1000);
-  const start = new Float64Array(length).map((_, row) =>
-    microseconds(callTime[rows[row] as number] as number),
-  );
-  const end = start.map((time, row) =>
-    Math.max(microseconds(returnTime[rows[row] as number] as number), time),
-  );
-  const [key, keys] = withUsedEntries(of(history.key), history.keys);
-  const [error, errors] = withUsedEntries(of(history.error), history.errors);
-  const session = hasSessions(history) ? of(history.session) : new Int32Array(length);
-  const [process, f, outcome, node] = [
-    of(history.process),
-    of(history.f),
-    of(history.outcome),
-    of(history.node),
-  ];
+  const start = (id: number): number => microseconds(callTime[id] as number);
+  const [key, keys] = withUsedEntries(history.key, history.keys);
+  const [error, errors] = withUsedEntries(history.error, history.errors);
+  const cells: Record<keyof OperationColumns, Cell> = {
+    start,
+    end: (id) => Math.max(microseconds(returnTime[id] as number), start(id)),
+    process: (id) => history.process[id] as number,
+    session: (id) => (hasSessions(history) ? (history.session[id] as number) : 0),
+    f: (id) => history.f[id] as number,
+    outcome: (id) => history.outcome[id] as number,
+    key,
+    node: (id) => history.node[id] as number,
+    error,
+    input,
+    output,
+    second: (id) => pair(decode(history.input[id] as number, values))[1] ?? NOTHING,
+  };
+  const numbers = new Float64Array(rows.length);
+  const columns = Object.entries(cells).map(([name, cell]) => {
+    for (let row = 0; row < rows.length; row++) numbers[row] = cell(rows[row] as number);
+    return template(name, encodeColumn(numbers));
+  });
   return {
-    columns: { start, end, process, session, f, outcome, key, node, error, input, output, second },
+    columns,
     keys: keys.map((each) => formatKey(each)),
     errors: errors.map((each) => formatName(each, 200)),
     words: [...dictionary.keys()].map((text) => text ?? formatValue(null)),
@@ -274,15 +279,19 @@ function columnsOf(
   };
 }
 
-/** A column of indices into a list, and the list without the entries that the column does not use. −1 stays. */
-function withUsedEntries<T>(column: Int32Array, list: readonly T[]): [Int32Array, T[]] {
+/** What a column of the page has for the operation with this id. */
+type Cell = (id: number) => number;
+
+/** Renumbers a column of indices into a list. The new list gets each entry when a cell first uses it. −1 stays. */
+function withUsedEntries<T>(column: Int32Array, list: readonly T[]): [Cell, T[]] {
   const indices = new Int32Array(list.length).fill(-1);
   const used: T[] = [];
-  const renumbered = column.map((index) => {
+  const cell = (id: number): number => {
+    const index = column[id] as number;
     if (indices[index] === -1) indices[index] = used.push(list[index] as T) - 1;
     return indices[index] ?? -1;
-  });
-  return [renumbered, used];
+  };
+  return [cell, used];
 }
 
 /** `15`, or for a transaction `append x 1, read y`. */
@@ -303,7 +312,8 @@ function formatOutput(f: string | undefined, output: unknown): string {
 /** The two numbers of a pair, if both can be stored as codes. Otherwise empty. */
 function pair(content: unknown): readonly number[] {
   const isPair = Array.isArray(content) && content.length === 2;
-  return isPair && content.every((part) => Number.isInteger(part) && Math.abs(part as number) < WORD)
-    ? (content as number[])
-    : [];
+  return isPair && content.every(isOwnCode) ? (content as number[]) : NO_PAIR;
 }
+
+const isOwnCode = (part: unknown): boolean => Number.isInteger(part) && Math.abs(part as number) < WORD;
+const NO_PAIR: readonly number[] = [];

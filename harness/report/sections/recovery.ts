@@ -68,7 +68,7 @@ function okEnds(history: History): Float64Array {
   let n = 0;
   for (let i = 0; i < history.length; i++)
     if (history.outcome[i] === OK) ends[n++] = (history.returnTime[i] as number) / 1e9;
-  return ends.subarray(0, n).toSorted();
+  return ends.subarray(0, n).sort();
 }
 
 function rate(ends: Float64Array, from: number, to: number): number {

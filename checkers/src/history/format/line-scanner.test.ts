@@ -106,9 +106,7 @@ test.each(['json', 'edn'] as const)(
           const parsed = parsers[notation](text) as Record<string, unknown>;
           const stored = (value: unknown): unknown => {
             const code = encoder.encode(value);
-            return printed(
-              decode(code, Object.assign([...encoder.values], { lists: encoder.lists.finish() })),
-            );
+            return printed(decode(code, encoder.finish()));
           };
           expect(FIELDS.map((_, i) => stored(scanner.values[i]))).toEqual(
             FIELDS.map((field) => printed(parsed[field])),

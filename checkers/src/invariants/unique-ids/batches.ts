@@ -47,7 +47,7 @@ export function inBatches(history: History): Batches | undefined {
       ...dataOf(selected),
       input: output,
       output,
-      values: encoder.values,
+      values: encoder.finish(),
       origin: Int32Array.from(rows),
     }),
   };

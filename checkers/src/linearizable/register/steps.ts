@@ -1,7 +1,18 @@
 import type { History } from '../../history.ts';
 import { FAIL, INFO, OK } from '../../history/outcome-codes.ts';
 import type { RegisterAction } from '../../model.ts';
-import { isScalar, canonical, decode, FALSE, NOTHING, NULL, sameCodes, TRUE } from '../../history/values.ts';
+import {
+  isScalar,
+  canonical,
+  decode,
+  FALSE,
+  FIRST_PAIR,
+  NOTHING,
+  NULL,
+  sameCodes,
+  TRUE,
+  type Values,
+} from '../../history/values.ts';
 
 /** The effect of an operation on a register. Skipped are failed operations and reads without an answer. */
 export const SKIP = 0;
@@ -90,7 +101,7 @@ export function registerSteps(
  */
 const CODES_BY_VALUES = new WeakMap<readonly unknown[], Codes>();
 
-function codesOf(values: readonly unknown[]): Codes {
+function codesOf(values: Values): Codes {
   let codes = CODES_BY_VALUES.get(values);
   if (!codes || codes.size !== values.length) CODES_BY_VALUES.set(values, (codes = new Codes(values)));
   return codes;
@@ -112,11 +123,11 @@ class Codes {
   readonly canonicalCode: ((code: number) => number) | undefined;
   /** The number of values at construction. */
   readonly size: number;
-  readonly #values: readonly unknown[];
+  readonly #values: Values;
   readonly #known = new Map<string, number>();
   #next: number;
 
-  constructor(values: readonly unknown[]) {
+  constructor(values: Values) {
     this.#values = values;
     this.size = values.length;
     this.#next = 2 ** 30 + values.length;
@@ -164,5 +175,8 @@ class Codes {
       const name = canonical(value);
       if (!this.#known.has(name)) this.#known.set(name, 2 ** 30 + place);
     }
+    const pairs = (this.#values.pairs?.length ?? 0) / 2;
+    for (let code = FIRST_PAIR; code < FIRST_PAIR + pairs; code++)
+      this.#known.set(canonical(decode(code, this.#values)), code);
   }
 }

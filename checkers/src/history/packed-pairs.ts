@@ -1,0 +1,47 @@
+import { sharedBuffer } from './packed-lists.ts';
+
+/**
+ * Numbers distinct pairs of 32-bit integers, such as the inputs of compare-and-sets. A pair takes 8 bytes, which threads share, and at
+ * most 16 more until the last one is added. As an array in a `Map` it would take about 150, and 70 in each further thread.
+ */
+export class PairPacker {
+  /** Pair `n` is at `2n` and `2n + 1`. */
+  #halves: Int32Array = new Int32Array(32);
+  #count = 0;
+  /** A hash table with linear probing, as long as `#halves`, so at most half full. It has `n + 1` for pair `n`, and 0 in free slots. */
+  #slots = new Int32Array(32);
+
+  /** Takes constant time on average. */
+  numberOf(first: number, second: number): number {
+    if (2 * this.#count === this.#halves.length) this.#grow();
+    const slot = this.#slotOf(first, second);
+    if (this.#slots[slot] === 0) {
+      this.#halves[2 * this.#count] = first;
+      this.#halves[2 * this.#count + 1] = second;
+      this.#slots[slot] = ++this.#count;
+    }
+    return this.#slots[slot] - 1;
+  }
+
+  /** The halves of all pairs, or undefined if there are none. */
+  finish(): Int32Array | undefined {
+    return this.#count === 0 ? undefined : this.#halves.subarray(0, 2 * this.#count);
+  }
+
+  #slotOf(first: number, second: number): number {
+    const [halves, slots] = [this.#halves, this.#slots];
+    const mixed = Math.imul(Math.imul(first, 0x9e3779b1) + second, 0x85ebca6b);
+    for (let slot = mixed >>> (Math.clz32(slots.length) + 1); ; slot = (slot + 1) % slots.length) {
+      const at = 2 * (slots[slot] - 1);
+      if (at < 0 || (halves[at] === first && halves[at + 1] === second)) return slot;
+    }
+  }
+
+  #grow(): void {
+    const halves = new Int32Array(sharedBuffer(2 * this.#halves.byteLength));
+    halves.set(this.#halves);
+    this.#halves = halves;
+    this.#slots = new Int32Array(halves.length);
+    for (let n = 0; n < this.#count; n++) this.#slots[this.#slotOf(halves[2 * n], halves[2 * n + 1])] = n + 1;
+  }
+}
