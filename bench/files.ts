@@ -9,15 +9,13 @@
  * so that other load on the machine affects both.
  */
 import { strict as assert } from 'node:assert';
-import { spawnSync } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { createPlan } from '../harness/plan/create-plan.ts';
-import register from '../workloads/register.ts';
 import {
-  record,
+  lengthenRun,
   writeJepsen,
   writeJsonl,
   writeNeutral,
@@ -101,28 +99,18 @@ const rows: readonly Row[] = [
     path: 'register.edn',
     write: (path) => writeJepsen(path, { ...transactions, kind: 'register', readBeforeWrite: true }),
   },
-  // Without compare-and-sets and an end, a run is inconclusive.
+  // Its final phase reads only the keys of the last repetition, which is too little for a pass.
   { name: 'a run with its report', path: 'results/run', write: writeRun, code: 2 },
 ];
 
+/** A simulated run with compare-and-sets and faults, repeated until it is long enough. */
 async function writeRun(path: string): Promise<void> {
-  mkdirSync(path, { recursive: true });
-  const plan = createPlan({
-    now: new Date(0),
-    seed: 1,
-    system: { specifier: 'raft', name: 'raft', size: 3 },
-    options: {},
-    workload: { name: 'register', options: { ...register.defaults } },
-    runtime: 'sim',
-    faults: [],
-    clients: registers.clients,
-    rate: 'max',
-    time: 1000,
-    reproduce: 'npx labrys test raft',
-    versions: {},
-  });
-  writeFileSync(join(path, 'plan.json'), JSON.stringify(plan));
-  record(path, registers);
+  const results = join(folder, 'short');
+  const test = 'test raft --runtime sim --nemesis kill,partition --time 60s --seed 1 --results';
+  execFileSync(process.execPath, [join(root, 'harness/cli/bin.js'), ...test.split(' '), results]);
+  const [plan = ''] = globSync(join(results, '*/plan.json'));
+  for (const name of ['plan.json', 'history.jsonl']) cpSync(join(plan, '..', name), join(path, name));
+  await lengthenRun(path, operations);
 }
 
 /** Loaded into each command. It writes what the process has used when it ends. */

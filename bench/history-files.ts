@@ -2,12 +2,12 @@
  * Writes large histories as files, for benchmarks that begin with reading one. The histories come from
  * `checkers/src/testing` with a fixed seed. Memory does not depend on their length, except for transactions.
  */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Operation } from 'knossos-js';
 import { registerHistory, type RegisterLoad } from '../checkers/src/testing/register-history.ts';
 import { simulatedTransactions, type Simulation } from '../checkers/src/testing/transaction-history.ts';
 import { endLine, invokeLine, jsonOf } from '../harness/record/lines.ts';
-import { openRecorder } from '../harness/record/recorder.ts';
-import { realTime } from '../harness/support/time-real.ts';
 import { writeLines } from './write-lines.ts';
 
 /** `history.jsonl` as the harness records it, with the nodes that clients are connected to. */
@@ -25,17 +25,54 @@ function* registerLines(load: RegisterLoad): Generator<string> {
   }
 }
 
-/** The same as a run's recorder writes it. */
-export function record(folder: string, load: RegisterLoad): void {
-  let now = 0;
-  const recorder = openRecorder(folder, { ...realTime(), now: () => now });
-  for (const { isCall, time, process, node, f, outcome, key, value } of registerEvents(load)) {
-    now = time;
-    if (isCall) recorder.invoke(process, node, f, key, value);
-    else recorder.end(process, outcome, f, key, value);
-  }
-  recorder.close();
+/** A line of a run's `history.jsonl`. */
+interface RunEvent {
+  readonly time: number;
+  readonly type: string;
+  readonly name?: string;
+  readonly what?: string;
+  readonly process?: number;
+  readonly key?: string;
+  readonly value?: unknown;
 }
+
+/**
+ * Repeats the history of a run of the workload `register` with other processes, keys and values, until it has at least this many
+ * operations. Its faults occur in the first repetition, and its main phase ends in the last.
+ */
+export async function lengthenRun(folder: string, operations: number): Promise<void> {
+  const file = join(folder, 'history.jsonl');
+  const lines = readFileSync(file, 'utf8').trimEnd().split('\n');
+  const events = lines.map((line) => JSON.parse(line) as RunEvent);
+  await writeLines(file, repeatedLines(events, operations));
+}
+
+function* repeatedLines(events: readonly RunEvent[], operations: number): Generator<string> {
+  const calls = events.filter(({ type }) => type === 'invoke').length;
+  const parts = Math.ceil(operations / calls);
+  const duration = (events.at(-1)?.time ?? 0) + 1;
+  for (let part = 0, index = 0; part < parts; part++)
+    for (const event of events) {
+      const { type, name, what, process = 0, key, value } = event;
+      const isOfEnd = name === 'phase' && what !== 'main';
+      const time = part * duration + event.time;
+      if (type !== 'mark') {
+        const shifted = {
+          process: part * calls + process,
+          key: `${key}-${part}`,
+          value: shift(value, part * calls),
+        };
+        yield JSON.stringify({ ...event, index: index++, time, ...shifted });
+      } else if (part === (isOfEnd ? parts - 1 : 0)) yield JSON.stringify({ ...event, index: index++, time });
+    }
+}
+
+const shift = (value: unknown, by: number): unknown =>
+  typeof value === 'number'
+    ? value + by
+    : Array.isArray(value)
+      ? value.map((part) => shift(part, by))
+      : value;
 
 /** The number of operations that are simulated. A longer history repeats them with other keys and values. */
 const SIMULATED_MAX = 1_000_000;
@@ -60,16 +97,14 @@ function* registerEvents(load: RegisterLoad): Generator<RegisterEvent> {
   const lastTime = events.at(-1)?.time ?? 0;
   const keys = load.keys ?? 1;
   for (let part = 0; part * operations < load.operations; part++) {
-    const shift = (value: unknown): unknown =>
-      typeof value === 'number' ? value + part * operations : Array.isArray(value) ? value.map(shift) : value;
     for (const event of events) {
       const time = part * (lastTime + 1) + event.time;
       yield {
         ...event,
         time,
         key: part * keys + event.key,
-        input: shift(event.input),
-        value: shift(event.value),
+        input: shift(event.input, part * operations),
+        value: shift(event.value, part * operations),
       };
     }
   }

@@ -13,6 +13,7 @@ const modules = new Set([
   'engine.ts',
   'measure.ts',
   'random.ts',
+  'take-turns.ts',
   'history-files.ts',
   'write-lines.ts',
 ]);

@@ -6,12 +6,9 @@
  * The floor repeats this version's requests and restarts with Node's `fetch`, `http` and `fs` alone, and without the time in the kernel.
  * Each of them has a process, and they take turns test by test, so that a busy machine slows all of them alike.
  */
-import { fork } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import type { Server } from 'node:http';
-import { createServer, type AddressInfo } from 'node:net';
-import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { setFlagsFromString } from 'node:v8';
@@ -19,6 +16,7 @@ import type * as preparing from '../harness/plan/prepare.ts';
 import type { Result } from '../harness/record/result.ts';
 import type * as testing from '../harness/run/record-test.ts';
 import { loadEngine } from './engine.ts';
+import { freePort, serveTurns, Subjects } from './take-turns.ts';
 
 const root = join(import.meta.dirname, '..');
 const fixture = (name: string): string => join(root, 'harness/simulation/programs/testing', name);
@@ -124,14 +122,6 @@ function linesOf(text: string, { verdict, sentence }: Result): readonly Line[] {
   return JSON.parse(`[${text.trimEnd().replaceAll('\n', ',')}]`) as Line[];
 }
 
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await server[Symbol.asyncDispose]();
-  return port;
-}
-
 let [lives, closedPort] = [0, 0];
 
 /**
@@ -172,34 +162,21 @@ async function replay({ calls, model = [] }: Test): Promise<readonly Line[]> {
   return model;
 }
 
-async function serve(subject: string, test: Test): Promise<void> {
-  const before = process.cpuUsage();
-  const history = await (subject === FLOOR ? replay(test) : simulate(subject, test));
-  const { user, system } = process.cpuUsage(before);
-  process.send?.({ history, seconds: (user + (subject === FLOOR ? 0 : system)) / 1e6 } satisfies Measured);
-}
-
 const sumOf = (runs: readonly Measured[]): number => runs.reduce((sum, { seconds }) => sum + seconds, 0);
 
 async function compare(tests: number, calls: string, subjects: readonly string[]): Promise<void> {
-  using stack = new DisposableStack();
-  const cwd = mkdtempSync(join(tmpdir(), 'labrys-bench-'));
-  stack.defer(() => rmSync(cwd, { recursive: true }));
-  const execArgv = ['--conditions=@labrys/source'];
-  const rows = subjects.map((name) => {
-    const cache = join(name === FLOOR ? root : name, 'node_modules/.cache/labrys');
-    const env = { ...process.env, SUBJECT: name, NODE_COMPILE_CACHE: cache };
-    const child = stack.use(fork(import.meta.filename, { cwd, env, execArgv }));
-    const ended = new AbortController();
-    child.on('exit', () => ended.abort(`${name} has failed`));
-    return { name, child, signal: ended.signal, runs: [] as Measured[] };
-  });
-  for (let i = 0; i <= tests; i++)
-    for (const { child, signal, runs } of rows) {
-      const [seed, isRecorded] = [Math.min(i + 1, tests), i === tests];
-      child.send({ seed, calls, isRecorded, model: rows[0]?.runs[i]?.history } satisfies Test);
-      runs.push((await once(child, 'message', { signal }))[0] as Measured);
-    }
+  using turns = new Subjects<Test, readonly Line[]>(import.meta.filename, subjects);
+  for (let i = 0; i <= tests; i++) {
+    const [seed, isRecorded] = [Math.min(i + 1, tests), i === tests];
+    await turns.takeTurns(() => ({ seed, calls, isRecorded, model: turns.runs[0]?.[i]?.outcome }));
+  }
+  const rows = subjects.map((name, i) => ({
+    name,
+    runs: (turns.runs[i] ?? []).map(({ outcome, user, system }): Measured => ({
+      history: outcome,
+      seconds: user + (name === FLOOR ? 0 : system),
+    })),
+  }));
   const parts = {
     [`all ${tests} tests`]: (runs) => sumOf(runs.slice(0, tests)),
     'the first': (runs) => sumOf(runs.slice(0, 1)),
@@ -220,8 +197,6 @@ async function compare(tests: number, calls: string, subjects: readonly string[]
 }
 
 const [tests = '115', ...checkouts] = process.argv.slice(2);
-const subject = process.env['SUBJECT'];
-if (subject) process.on('message', (test: Test) => void serve(subject, test));
-else
+if (!serveTurns((subject, test: Test) => (subject === FLOOR ? replay(test) : simulate(subject, test))))
   for (const calls of process.env['CALLS']?.split(',') ?? ['sync', 'async'])
     await compare(Number(tests), calls, [root, ...checkouts.map((folder) => resolve(folder)), FLOOR]);

@@ -1,0 +1,74 @@
+/** Measures several subjects side by side. Each has a process, and they take turns, so that a busy machine slows all of them alike. */
+import { fork, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { isAbsolute, join } from 'node:path';
+
+/** The outcome of one turn, and its processor time in seconds. */
+export interface Measured<Outcome> {
+  readonly outcome: Outcome;
+  readonly user: number;
+  readonly system: number;
+}
+
+/** The processes of the subjects, in a temporary folder. A subject is the absolute path of a checkout of Labrys, or any other name. */
+export class Subjects<Task extends object, Outcome> implements Disposable {
+  /** For each subject, its turns so far. */
+  readonly runs: readonly Measured<Outcome>[][];
+  readonly #stack = new DisposableStack();
+  readonly #processes: readonly { readonly child: ChildProcess; readonly signal: AbortSignal }[];
+
+  /** @param program the file that each process runs. It calls {@link serveTurns}. */
+  constructor(program: string, names: readonly string[]) {
+    const cwd = mkdtempSync(join(tmpdir(), 'labrys-bench-'));
+    this.#stack.defer(() => rmSync(cwd, { recursive: true }));
+    this.runs = names.map(() => []);
+    this.#processes = names.map((name) => {
+      const cache = join(
+        isAbsolute(name) ? name : join(import.meta.dirname, '..'),
+        'node_modules/.cache/labrys',
+      );
+      const env = { ...process.env, SUBJECT: name, NODE_COMPILE_CACHE: cache };
+      const child = this.#stack.use(fork(program, { cwd, env, execArgv: ['--conditions=@labrys/source'] }));
+      const ended = new AbortController();
+      child.on('exit', () => ended.abort(`${name} has failed`));
+      return { child, signal: ended.signal };
+    });
+  }
+
+  /** Gives each subject one task, which is made when the earlier subjects have done theirs. Rejects if a process ends. */
+  async takeTurns(makeTask: () => Task): Promise<void> {
+    for (const [i, { child, signal }] of this.#processes.entries()) {
+      child.send(makeTask());
+      this.runs[i]?.push((await once(child, 'message', { signal }))[0] as Measured<Outcome>);
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#stack.dispose();
+  }
+}
+
+/** If this is the process of a subject, it performs the tasks that it gets. Returns whether it is. */
+export function serveTurns(perform: (subject: string, task: never) => Promise<unknown>): boolean {
+  const subject = process.env['SUBJECT'];
+  if (subject === undefined) return false;
+  const serve = async (task: never): Promise<void> => {
+    const before = process.cpuUsage();
+    const outcome = await perform(subject, task);
+    const { user, system } = process.cpuUsage(before);
+    process.send?.({ outcome, user: user / 1e6, system: system / 1e6 } satisfies Measured<unknown>);
+  };
+  process.on('message', (task) => void serve(task as never));
+  return true;
+}
+
+export async function freePort(): Promise<number> {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const { port } = server.address() as AddressInfo;
+  await server[Symbol.asyncDispose]();
+  return port;
+}
