@@ -43,8 +43,6 @@ interface Row {
   readonly path: string;
   readonly write: (path: string) => Promise<void>;
   readonly options?: readonly string[];
-  /** The exit code of the right verdict. Default: 0, valid. */
-  readonly code?: number;
 }
 
 const rows: readonly Row[] = [
@@ -99,8 +97,7 @@ const rows: readonly Row[] = [
     path: 'register.edn',
     write: (path) => writeJepsen(path, { ...transactions, kind: 'register', readBeforeWrite: true }),
   },
-  // Its final phase reads only the keys of the last repetition, which is too little for a pass.
-  { name: 'a run with its report', path: 'results/run', write: writeRun, code: 2 },
+  { name: 'a run with its report', path: 'results/run', write: writeRun },
 ];
 
 /** A simulated run with compare-and-sets and faults, repeated until it is long enough. */
@@ -136,7 +133,7 @@ interface Usage {
 
 const root = resolve(import.meta.dirname, '..');
 
-function check(checkout: string, given: readonly string[], code: number): Usage {
+function check(checkout: string, given: readonly string[]): Usage {
   const isCompiled = values.package && checkout === root;
   const program = join(checkout, isCompiled ? 'dist/harness/cli/main.js' : 'harness/cli/bin.js');
   const { status, stderr } = spawnSync(process.execPath, [program, 'check', ...given], {
@@ -144,7 +141,7 @@ function check(checkout: string, given: readonly string[], code: number): Usage 
     encoding: 'utf8',
     env: { ...process.env, NODE_OPTIONS: `--import=${probe}` },
   });
-  assert.equal(status, code, stderr);
+  assert.equal(status, 0, stderr);
   return JSON.parse(readFileSync(usage, 'utf8')) as Usage;
 }
 
@@ -154,7 +151,7 @@ function median(numbers: readonly number[]): number {
 
 try {
   const checkouts = [root, ...(values.against ? [resolve(values.against)] : [])];
-  for (const { name, path, write, options = [], code = 0 } of rows) {
+  for (const { name, path, write, options = [] } of rows) {
     if (!name.includes(positionals[0] ?? '')) continue;
     const file = join(folder, path);
     await write(file);
@@ -162,7 +159,7 @@ try {
     const used = checkouts.map((): Usage[] => []);
     for (let time = 0; time < Number(values.times); time++)
       for (const [i, checkout] of checkouts.entries()) {
-        used[i]?.push(check(checkout, [file, ...options], code));
+        used[i]?.push(check(checkout, [file, ...options]));
       }
     const [ms = 0, otherMs] = used.map((each) => median(each.map((one) => one.ms)));
     const [mb = 0, otherMb = 0] = used.map((each) => median(each.map((one) => one.mb)));
