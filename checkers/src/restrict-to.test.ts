@@ -40,3 +40,18 @@ test('the mark, the possible states and the longest order refer to the whole his
   const withStates = anomaly.canBe?.flatMap(({ operation }) => operation ?? []);
   expect(anomaly.operations).toEqual(expect.arrayContaining(withStates ?? [-1]));
 });
+
+test('a history without other operations is not copied', async () => {
+  const { history } = tabulate([
+    { process: 0, type: 'invoke', f: 'write', value: 1 },
+    { process: 0, type: 'ok', f: 'write' },
+  ]);
+  const inner = linearizable(register);
+  const given: Int32Array[] = [];
+  const observed = restrictTo(['read', 'write'], {
+    name: inner.name,
+    check: (part, context) => (given.push(part.input), inner.check(part, context)),
+  });
+  expect(await observed.check(history, unlimited())).toMatchObject({ valid: true });
+  expect(given[0]).toBe(history.input);
+});

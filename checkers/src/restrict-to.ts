@@ -1,6 +1,6 @@
 import type { Anomaly, Checker, Verdict } from './checker.ts';
 import type { History, Operations, UntypedOperations } from './history.ts';
-import { select } from './history/table.ts';
+import { anyHistory, dataOf, historyWith, select } from './history/table.ts';
 import { asTransaction, withMentions } from './phrase.ts';
 
 /**
@@ -11,23 +11,28 @@ export function restrictTo<Ops extends Operations = UntypedOperations>(
   names: readonly NoInfer<keyof Ops & string>[],
   checker: Checker,
 ): Checker<Ops> {
-  const rowsOf = (history: History<Ops>): number[] =>
-    Array.from(history.f.keys()).filter((row) => names.includes(history.names[history.f[row]]));
+  const restricted = (history: History<Ops>): History => {
+    const isKept = history.names.map((name) => names.includes(name));
+    // A copy would double the memory of the check.
+    if (isKept.every(Boolean)) return historyWith(dataOf(anyHistory(history)));
+    const rows = history.call.map((_, row) => row).filter((row) => isKept[history.f[row]]);
+    return anyHistory(select(history, rows));
+  };
   return {
     name: checker.name,
     isSafety: checker.isSafety === true,
     needsCoordination: checker.needsCoordination,
-    couldRefute: (history) => checker.couldRefute?.(select(history, rowsOf(history))) !== false,
+    couldRefute: (history) => checker.couldRefute?.(restricted(history)) !== false,
     async check(history, context) {
-      const rows = rowsOf(history);
-      return withOriginalIds(await checker.check(select(history, rows), context), rows);
+      const part = restricted(history);
+      return withOriginalIds(await checker.check(part, context), part.origin);
     },
   };
 }
 
-/** A verdict on some rows of a history, with the ids of the whole history. */
-export function withOriginalIds(verdict: Verdict, rows: ArrayLike<number>): Verdict {
-  const id = (row: number): number => rows[row];
+/** A verdict on some rows of a history, with the ids of the whole history. Without `rows`, it is on all. */
+export function withOriginalIds(verdict: Verdict, rows: ArrayLike<number> | undefined): Verdict {
+  const id = (row: number): number => (rows ? rows[row] : row);
   const renumbered = (found: Anomaly): Anomaly => ({
     ...found,
     operations: [...new Set(found.operations.map(id))],

@@ -27,9 +27,9 @@ const ZONES = 'zones (every value is written once)';
 const BYTES_PER_OPERATION = 100;
 /**
  * A longer history is decided in about {@link PARTS} parts, each of which costs a pass over the keys. Parts of a shorter one save
- * nothing, because V8 frees their arrays only after some 80 MB.
+ * nothing, because V8 frees their arrays only after tens of megabytes.
  */
-const WHOLE_ROWS_MAX = 2 ** 20;
+const WHOLE_ROWS_MAX = 2 ** 19;
 const PARTS = 128;
 const WITNESS = 'the order reported by the system';
 
