@@ -87,3 +87,16 @@ test('kill:service works on a machine that cannot shape links', async () => {
   const { evidence } = await kill.inject({ ...application(1), turn: 1, shape }, 'service');
   expect(evidence.outcome).toBe('confirmed');
 });
+
+test('the kill of a dependency has ended only when it listens again at the port that was in use', async () => {
+  const context = { ...application(1), turn: 2 };
+  const line = (port: string, state: string): string => `0: 00000000:${port} 0200000A:9000 ${state} \n`;
+  const [unused, listening, connected] = [line('1111', '0A'), line('1538', '0A'), line('1538', '01')];
+  const tables = [unused + listening + connected, '', unused, listening];
+  Object.assign(context.nodes[2] ?? {}, { sockets: async () => ({ table: tables.shift(), ports: [] }) });
+  const injection = await kill.inject(context, 'service');
+  const before = context.time.now();
+  await injection.heal();
+  expect(tables).toEqual([]);
+  expect(context.time.now() - before).toBeLessThan(5e9);
+});

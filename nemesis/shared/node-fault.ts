@@ -3,6 +3,7 @@ import type { Node } from '../../harness/runtime.ts';
 import { evidenceOfState, indeterminate, probed } from './evidence.ts';
 import { forEachNode } from './for-each-node.ts';
 import { nothing, once } from './heal.ts';
+import { notePortsInUse } from './ports-in-use.ts';
 import { randomTargets, targetVariants } from './targets.ts';
 import { whileWaiting } from './while-waiting.ts';
 
@@ -27,6 +28,7 @@ export function nodeFault({ apply, leaves, heal, ...declared }: NodeFaultSpec): 
       const targets = await randomTargets(context, variant);
       if ('none' in targets) return nothing(targets.none);
       const { nodes } = targets;
+      const untilListening = await notePortsInUse(context, leaves === 'dead' ? nodes : []);
       const details: string[] = [];
       const refused = await forEachNode(nodes, async (node) => {
         const act = () => apply(node, context);
@@ -44,7 +46,11 @@ export function nodeFault({ apply, leaves, heal, ...declared }: NodeFaultSpec): 
           refused.length > 0
             ? indeterminate(refused.join('; '))
             : withDetails(details, await probed(() => evidenceOfState(context.time, nodes, leaves))),
-        heal: once(() => heal(context, nodes)),
+        heal: once(async () => {
+          const evidence = await heal(context, nodes);
+          await untilListening();
+          return evidence;
+        }),
       };
     },
   };

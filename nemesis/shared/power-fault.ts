@@ -6,6 +6,7 @@ import { diskOf } from './disk-fault.ts';
 import { confirmed, evidenceOfState, indeterminate, probed } from './evidence.ts';
 import { forEachNode } from './for-each-node.ts';
 import { nothing, once } from './heal.ts';
+import { notePortsInUse } from './ports-in-use.ts';
 import { drawSurvivors, type PowerLoss } from './power-loss.ts';
 import { restartAll } from './restart-all.ts';
 import { randomTargets, targetVariants } from './targets.ts';
@@ -33,6 +34,7 @@ export function powerFault({
       const { nodes } = targets;
       const names = nodes.map((node) => node.name);
       const { keep, writesBack } = drawSurvivors(loss, nodes, context.random.fork('keep'));
+      const untilListening = await notePortsInUse(context, nodes);
       const written = new Map<Node, UnsyncedData>();
       const gone = { pages: 0, names: 0, syncs: 0 };
       let isTorn = false;
@@ -62,7 +64,11 @@ export function powerFault({
                 const dead = await evidenceOfState(context.time, nodes, 'dead');
                 return dead.outcome === 'confirmed' ? await evidenceOfLoss(nodes, written, keep, gone) : dead;
               }),
-        heal: once(() => restartAll(context, nodes)),
+        heal: once(async () => {
+          const evidence = await restartAll(context, nodes);
+          await untilListening();
+          return evidence;
+        }),
       };
     },
   };

@@ -13,12 +13,15 @@ const missing = await whyNoCompose(engine);
 
 const SHOP = join(import.meta.dirname, '../../examples/shop');
 
+/** Its swarm begins with the worker, so that a short run reaches that however slow the machine is. */
+const SEED = '17';
+
 async function resultOf(
   words: readonly string[],
   env: Readonly<Record<string, string>> = {},
 ): Promise<Result> {
   using folder = scratch();
-  const run = await start(['test', ...words, '--seed', '1', '--json', '--results', folder.path], env)
+  const run = await start(['test', ...words, '--seed', SEED, '--json', '--results', folder.path], env)
     .finished;
   expect(run.code, run.stdout + run.stderr).toBeLessThan(3);
   return JSON.parse(run.stdout) as Result;
@@ -46,14 +49,14 @@ ctypes.CDLL("/usr/lib/libvoidstar.so").fuzz_json_data(line, ctypes.c_size_t(len(
 
 describe.skipIf(missing)(unless(missing, 'an application in a compose file'), { timeout: 900_000 }, () => {
   test('the example shop passes, and one command finds each of its bugs', async () => {
-    const command = [join(SHOP, 'system.ts'), '--nemesis', 'kill:@worker', '--time', '6s'];
+    const command = [join(SHOP, 'system.ts'), '--nemesis', 'swarm', '--time', '12s'];
     // Alone, because it builds the images.
     const correct = await resultOf(command);
     expect(correct.verdict, correct.sentence).toBe('pass');
     const bugs = ['no-idempotency-key', 'no-sweep', 'check-then-insert'];
     const results = await Promise.all(bugs.map((BUG) => resultOf(command, { BUG })));
     expect(results.map(({ sentence }) => sentence)).toEqual(
-      ['[2-9]', '0', '2'].map(
+      ['[2-9]', '0', '[2-9]'].map(
         (charges) =>
           expect.stringMatching(
             `^“each order is charged exactly once” did not hold .* expected 1, but got ${charges}`,
@@ -71,10 +74,15 @@ describe.skipIf(missing)(unless(missing, 'an application in a compose file'), { 
       folder.path,
       '--json',
     );
-    const { files, withoutCode } = JSON.parse(stdout) as { files: string[]; withoutCode?: string };
+    const {
+      files,
+      test: command,
+      withoutCode,
+    } = JSON.parse(stdout) as { files: string[]; test: string; withoutCode?: string };
     expect(readFileSync(files[0] ?? '', 'utf8')).toMatch(
       /'http:\/\/api:8080'[^]*'db', 'payments', 'queue', 'worker'[^]*invariants/,
     );
+    expect(command).toMatch(/--nemesis swarm$/);
     expect(withoutCode).toBeUndefined();
   });
 

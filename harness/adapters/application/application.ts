@@ -3,7 +3,7 @@ import type { ClientBinding } from '../../client.ts';
 import type { AnyWorkload } from '../../workload.ts';
 import { startApplication } from './client.ts';
 import { invariantsOf } from './definition.ts';
-import { FinalChecks, Traffic } from './generators.ts';
+import { FinalPhase, RECOVERY_MS, Traffic } from './generators.ts';
 import type { Application } from './types.ts';
 
 export type * from './types.ts';
@@ -42,9 +42,10 @@ export function application(definition: Application): ClientBinding {
         options['callsPerKey'] as number,
         definition.idempotent,
       ),
-    final: (_, __, main) => new FinalChecks(invariants, main instanceof Traffic ? [...main.keys] : []),
+    final: (_, __, main) =>
+      new FinalPhase(invariants, main instanceof Traffic ? main : new Traffic([], [], 1)),
     // The longer the load lasts, the more keys there are to check.
-    finalWaitMs: (_, loadMs = 0) => longestWaitMs + invariants.length * loadMs + 60_000,
+    finalWaitMs: (_, loadMs = 0) => RECOVERY_MS + longestWaitMs + invariants.length * loadMs + 60_000,
     checkers: () => [],
   };
   return {

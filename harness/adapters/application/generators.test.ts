@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { seeded } from '../../random.ts';
-import { Traffic } from './generators.ts';
+import { FinalPhase, Traffic } from './generators.ts';
 
 const turn = { process: 0, node: 'api', time: 0, random: seeded(1) };
 
@@ -22,3 +22,38 @@ test('an idempotent call without an answer is sent again, but only once', () => 
   expect(afterTimeoutOf('order')).not.toMatchObject({ key: 'lost' });
   expect(afterTimeoutOf('deposit')).not.toMatchObject({ key: 'lost' });
 });
+
+test.each([
+  { answersAt: 0, checkedAt: 5 },
+  { answersAt: 30, checkedAt: 35 },
+  { answersAt: Infinity, checkedAt: 65 },
+])(
+  'if actions are answered again after $answersAt s, a limit of 5 s ends after $checkedAt s',
+  ({ answersAt, checkedAt }) => {
+    const traffic = new Traffic(['order', 'cancel'], [], 2);
+    const { key } = traffic.next(turn) as { key: string };
+    for (const type of ['invoke', 'ok'] as const)
+      for (const f of ['order', 'cancel']) traffic.observe({ process: 0, type, f, key });
+    const invariant = {
+      name: 'paid',
+      kind: 'eventually',
+      source: 'invariant',
+      forEachKey: true,
+      withinMs: 5000,
+    } as const;
+    const final = new FinalPhase([invariant], traffic);
+    const calls: { f: string; key: unknown; second: number }[] = [];
+    for (let second = 0, next; next !== 'done';) {
+      next = final.next({ ...turn, time: second * 1e9 });
+      if (next === 'wait') second++;
+      if (typeof next === 'string') continue;
+      calls.push({ f: next.f, key: next.key, second });
+      for (const type of ['invoke', next.f === 'paid' || second >= answersAt ? 'ok' : 'info'] as const)
+        final.observe({ process: 0, type, f: next.f, key: next.key });
+    }
+    const { order = [], paid = [], cancel } = Object.groupBy(calls, ({ f }) => f);
+    expect(cancel).toBeUndefined();
+    expect(paid[0]?.second).toBe(checkedAt);
+    expect(paid.map((call) => call.key)).toEqual([key, ...order.map((call) => call.key)]);
+  },
+);

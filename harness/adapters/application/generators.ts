@@ -13,8 +13,10 @@ const DUPLICATE_SHARE = 0.25;
 
 /** The main phase: actions on ever new keys, and between them the invariants that must always hold. */
 export class Traffic implements OperationGenerator<Operations> {
-  /** The keys on which an action has been invoked. `labrys shrink` leaves out some of the actions that were generated. */
-  readonly keys = new Set<Key>();
+  /** The keys on which an action has been invoked, each with the first such action. `labrys shrink` leaves out some of the actions that were generated. */
+  readonly keys = new Map<Key, string>();
+  /** The actions that have succeeded as the first one on a key. The others may need an earlier action. */
+  readonly independentActions = new Set<string>();
   readonly #actions: readonly string[];
   readonly #always: readonly Property[];
   readonly #callsPerKey: number;
@@ -52,10 +54,17 @@ export class Traffic implements OperationGenerator<Operations> {
     return call;
   }
 
+  /** A key that no call has had. Only for use after the main phase. */
+  newKey(): Key {
+    this.#calls += this.#callsPerKey;
+    return `k${Math.floor(this.#calls / this.#callsPerKey)}`;
+  }
+
   observe({ type, f, key }: Observation<Operations>): void {
     if (key === undefined || !this.#actions.includes(f as string)) return;
-    if (type === 'invoke') this.keys.add(key);
-    else if (this.#recent.push(key) > RECENT) this.#recent.shift();
+    if (!this.keys.has(key)) this.keys.set(key, f as string);
+    if (type === 'ok' && this.keys.get(key) === f) this.independentActions.add(f as string);
+    if (type !== 'invoke' && this.#recent.push(key) > RECENT) this.#recent.shift();
     if (type !== 'info' || !this.#idempotent.includes(f as string) || this.#retried.has(`${f} ${key}`))
       return;
     this.#retried.add(`${f} ${key}`);
@@ -63,10 +72,56 @@ export class Traffic implements OperationGenerator<Operations> {
   }
 }
 
-/** The pause before an evaluation is tried again after an error. */
+/** The pause before an action or an evaluation is tried again after an error. */
 const RETRY_NS = 1e9;
 /** An invariant is given up if none of its evaluations has come to a result for this long. */
 const GIVE_UP_NS = 20e9;
+
+/** How long the application may take to answer again after the faults, in milliseconds. */
+export const RECOVERY_MS = 60_000;
+
+/**
+ * The final phase. It first calls each action until that gets an answer, and then evaluates the invariants. So their time limits do not run
+ * while a database that has been killed is still replaying its log.
+ */
+export class FinalPhase implements OperationGenerator<Operations> {
+  readonly #invariants: readonly Property[];
+  readonly #traffic: Traffic;
+  readonly #unanswered: string[];
+  #checks: FinalChecks | undefined;
+  #giveUpAt: number | undefined;
+  /** When the next action is due. Infinite while one is under way. */
+  #dueAt = 0;
+  #now = 0;
+
+  constructor(invariants: readonly Property[], traffic: Traffic) {
+    this.#invariants = invariants;
+    this.#traffic = traffic;
+    this.#unanswered = [...traffic.independentActions];
+  }
+
+  next(turn: Turn): Next {
+    if (this.#checks) return this.#checks.next(turn);
+    this.#now = turn.time;
+    this.#giveUpAt ??= turn.time + RECOVERY_MS * 1e6;
+    if (turn.time < this.#dueAt) return 'wait';
+    const [f] = this.#unanswered;
+    if (f !== undefined && turn.time < this.#giveUpAt) return { f, key: this.#traffic.newKey() } as Next;
+    this.#checks = new FinalChecks(this.#invariants, [...this.#traffic.keys.keys()]);
+    return this.#checks.next(turn);
+  }
+
+  observe(event: Observation<Operations>): void {
+    if (this.#checks) return this.#checks.observe(event);
+    this.#traffic.observe(event);
+    if (event.type === 'invoke') this.#dueAt = Infinity;
+    else if (event.type === 'info') this.#dueAt = this.#now + RETRY_NS;
+    else {
+      this.#unanswered.shift();
+      this.#dueAt = 0;
+    }
+  }
+}
 
 /** The evaluations of one invariant that are still to be made. */
 interface Queue {
@@ -79,10 +134,10 @@ interface Queue {
 }
 
 /**
- * The final phase: each invariant is evaluated once, or once for each key. An invariant with a time limit is evaluated only when that
+ * Evaluates each invariant once, or once for each key. An invariant with a time limit is evaluated only when that
  * has passed, and not as soon as it holds: an order that has been charged once may still be charged again by a late retry.
  */
-export class FinalChecks implements OperationGenerator<Operations> {
+class FinalChecks implements OperationGenerator<Operations> {
   readonly #queues: readonly Queue[];
   /** The time of the first turn. The times in the queues count from it. */
   #began: number | undefined;

@@ -47,6 +47,8 @@ async function run(script: string, limitMs = 60_000) {
 test.for([
   ['head -c 3000000 /dev/urandom', 'ok'],
   ['echo "order k7: not found"; exit 1', 'failed'],
+  ['head -c 3000 /dev/urandom; exit 1', 'error'],
+  ['printf "Bestellung f\\374r k7 fehlt"; exit 1', 'failed'],
   ['if then', 'error'],
   ['[ "$(no-such-program)" = 1 ]', 'error'],
   ['set -u; echo $NO_SUCH_VARIABLE', 'error'],

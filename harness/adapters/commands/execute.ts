@@ -67,6 +67,9 @@ const BROKEN = new RegExp(
 const UNREACHABLE =
   /connection (refused|reset)|\bE(CONNREFUSED|CONNRESET|NOTFOUND|HOSTUNREACH)\b|could not resolve host|failed to connect|no route to host/i;
 
+/** Whether much of an output was not UTF-8. A check that reports a finding does so in words. */
+const isGarbage = (text: string): boolean => text.split('\uFFFD').length - 1 > text.length / 5;
+
 /**
  * What an execution means: `ok` if it exited with 0, `failed` if it reported a failure by its exit code, and `error` if it did not
  * get to say anything about the system. `what` completes a sentence that begins with the name of the command.
@@ -88,6 +91,8 @@ export function meaningOf(name: string, ending: Ending): Meaning {
   const broken = lines.findLast((line) => BROKEN.test(line.slice(0, 1000)));
   if (broken !== undefined || code === 126 || code === 127)
     return meaning('broken', `could not be run properly, and ${ended}`, broken ?? errorLine(lastLines));
+  if (isGarbage(lastLines.join('')))
+    return meaning('broken', `printed something that is not text, and ${ended}`);
   // A shell and a container engine report a signal as 128 and its number.
   if (code === undefined || (code > 128 && code < 160)) return meaning('signal', ended, errorLine(lastLines));
   // That the system can be reached again is what an `eventually_` command checks.

@@ -25,6 +25,8 @@ export type Template = ReadonlyMap<string, readonly Start[]>;
 /** `node` is that of the client. `key` is absent for a command that is not a driver. */
 type Start = (call: { readonly node?: string; readonly key?: string }) => Promise<StartedProgram>;
 
+const PREFIXES = ROLES.map((role) => `${role}_`).join(', ');
+
 const seeDocs = (): string => `See ${docs('how-to/commands.md')}.`;
 
 /** The names of the commands in a folder on this machine. Throws a {@link UsageError} if they cannot be run as a test. */
@@ -40,7 +42,7 @@ export function commandsIn(folder: string): readonly string[] {
     throw new UsageError(
       `${subject}: no program generates load${files.length > 0 ? `; it has ${files.slice(0, 10).join(', ')}` : ''}`,
       {
-        hint: `The name of a program gives its role: ${ROLES.map((role) => `${role}_`).join(', ')}. At least one must be a driver. ${seeDocs()}`,
+        hint: `The name of a program gives its role: ${PREFIXES}. At least one must be a driver. ${seeDocs()}`,
       },
     );
   for (const path of names.map((name) => join(folder, name))) {
@@ -60,6 +62,10 @@ export function localTemplate(folder: string, scratch: string, run: CommandsRun)
   const state = join(scratch, 'state');
   mkdirSync(state);
   const variables = { ...process.env, ...addressVariables(run.services), LABRYS_STATE: state };
+  // A misspelled check would otherwise go unnoticed.
+  for (const name of readdirSync(folder))
+    if (roleOf(name) === undefined && !name.startsWith('helper_') && commandPath(resolve(folder, name)))
+      run.announce(`${name} is never run, because its name begins with none of ${PREFIXES}`);
   let executions = 0;
   const start =
     (name: string): Start =>

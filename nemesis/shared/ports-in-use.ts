@@ -1,0 +1,43 @@
+import type { FaultContext } from '../../harness/fault.ts';
+import type { Node } from '../../harness/runtime.ts';
+import { parseSocketTable, type TcpSocket } from '../../harness/support/socket-table.ts';
+
+/** How long a restarted node may take to open its ports again, in milliseconds. */
+const WAIT_MS = 45_000;
+const POLL_MS = 250;
+/** Linux chooses ports from this one on, so a program has others of them after its restart. */
+const FIRST_EPHEMERAL_PORT = 32_768;
+
+/**
+ * Notes the ports at which these nodes have connections, before they are killed. Returns a function that waits until they listen there
+ * again, or until a time limit. It concerns only nodes that serve no clients, which count as ready as soon as they run. A message broker may
+ * need half a minute more, and an application must not be blamed for what it could not do in that time.
+ */
+export async function notePortsInUse(
+  { serves, time }: FaultContext,
+  nodes: readonly Node[],
+): Promise<() => Promise<void>> {
+  const noted = await Promise.all(
+    nodes
+      .filter((node) => node.sockets !== undefined && !serves(node))
+      .map(async (node) => {
+        const sockets = await socketsOf(node);
+        const connected = new Set(sockets.filter(({ isListening }) => !isListening).map(({ port }) => port));
+        const ports = [...openPorts(sockets).intersection(connected)];
+        return { node, ports: new Set(ports.filter((port) => port < FIRST_EPHEMERAL_PORT)) };
+      }),
+  );
+  return async () => {
+    const end = time.now() + WAIT_MS * 1e6;
+    for (const { node, ports } of noted)
+      while (ports.size > 0 && time.now() < end && !ports.isSubsetOf(openPorts(await socketsOf(node))))
+        await time.sleep(POLL_MS);
+  };
+}
+
+/** None if the node is dead, or ends meanwhile. */
+const socketsOf = async (node: Node): Promise<readonly TcpSocket[]> =>
+  parseSocketTable((await node.sockets?.().catch(() => undefined))?.table ?? '');
+
+const openPorts = (sockets: readonly TcpSocket[]): ReadonlySet<number> =>
+  new Set(sockets.filter(({ isListening }) => isListening).map(({ port }) => port));
