@@ -77,7 +77,7 @@ export function checkProperties(
   const valid = all.length > 0 ? false : parts.every((part) => part.valid === true) || 'unknown';
   const verdict: Verdict = { checker: PROPERTIES, valid, anomalies: all, facts: {}, parts };
   const [anomaly] = all;
-  const [failure] = tallies[0]?.failures ?? [];
+  const failure = tallies[0]?.failures.find(({ operation }) => operation === anomaly?.impossible);
   if (anomaly === undefined || failure === undefined) return { checked: { verdict }, results, findings };
   const story = storyOf(anomaly, history, marks, {
     at: failure.time,

@@ -100,3 +100,18 @@ test('the kill of a dependency has ended only when it listens again at the port 
   expect(tables).toEqual([]);
   expect(context.time.now() - before).toBeLessThan(5e9);
 });
+
+test('before a queue is killed, its worker waits for another dependency', async () => {
+  const base = application(1);
+  const connections = async () => ['n1', 'n3'].map((to) => ({ from: 'n2', to }));
+  const shaped: Link[] = [];
+  const context: FaultContext = {
+    ...base,
+    turn: 1,
+    serves: ({ name }) => name === 'n1',
+    network: { ...base.network, connections },
+    shape: async (links) => (shaped.push(...links), async () => {}),
+  };
+  expect((await kill.inject(context, 'service')).nodes).toEqual(['n3']);
+  expect(shaped).toMatchObject([{ from: 'n1', to: 'n2' }]);
+});
