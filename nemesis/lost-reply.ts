@@ -44,7 +44,11 @@ const lostReply: Fault = {
     const lose = (lostReplies: number) => context.shape(links.map((link) => ({ ...link, lostReplies })));
     const whileAllAreLost = async <T>(act: () => Promise<T>): Promise<T> => {
       const undo = await lose(1);
-      return await act().finally(undo);
+      try {
+        return await act();
+      } finally {
+        await undo();
+      }
     };
     /** A lost reply of the system itself also shows that its request went through. */
     const lostWithin = async (ms: number): Promise<number> => {
@@ -66,7 +70,11 @@ const lostReply: Fault = {
       disables: {},
       evidence,
       heal: once(async () => {
-        await whileAllAreLost(() => time.sleep(TOTAL_LOSS_MS)).finally(restore);
+        try {
+          await whileAllAreLost(() => time.sleep(TOTAL_LOSS_MS));
+        } finally {
+          await restore();
+        }
         return await probed(() => evidenceOfHeal(context, links[0] as Link));
       }),
     };
