@@ -56,11 +56,11 @@ const functions: ChildFunctions = {
     const isCutShort = marksNamed(marks, 'interrupted').length > 0 && !outcomeOf(run).hasCrashed;
     return { folder, plan, result, isCutShort };
   },
-  tryTest({ isDistrusted, ...test }) {
+  tryTest({ isDistrusted, isHelper, ...test }) {
     if (isDistrusted) threads.distrust();
     const reply = lastTest.then(async () => {
       if (isEnding) process.exit();
-      const { tried } = await tryOne(test, threads, () => (hasFiles = true)).finally(
+      const { tried } = await tryOne(test, threads, { isHelper, onFiles: () => (hasFiles = true) }).finally(
         () => (hasFiles = false),
       );
       return { tried, isDistrusted: threads.isDistrusted };

@@ -22,7 +22,7 @@ export interface ChildFunctions {
   ): Promise<Judged & { readonly isCutShort: boolean }>;
   /** See {@link Searcher.tryTest}. */
   tryTest(
-    request: Test & { readonly isDistrusted: boolean },
+    request: Test & { readonly isDistrusted: boolean; readonly isHelper: boolean },
   ): Promise<{ readonly tried: Tried; readonly isDistrusted: boolean }>;
   /** See {@link checkRun}. */
   check(request: CheckRequest): Promise<Judged>;

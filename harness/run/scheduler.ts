@@ -106,7 +106,7 @@ export class Scheduler implements AsyncDisposable {
       this.#release(processors);
     };
     return {
-      tryTest: (test, threads) => searcher.tryTest(test, threads),
+      tryTest: (...request) => searcher.tryTest(...request),
       [Symbol.dispose]: () => searcher.whenIdle(takeBack),
     };
   }

@@ -53,7 +53,7 @@ export async function* searchSwarm(
     for (; (helperCount + 1) * TESTS_PER_HELPER <= remaining; helperCount++) {
       const helper = helpers.use(scheduler?.helper());
       if (helper === undefined) break;
-      joining.push((index) => helper.tryTest(tests[index] as Test, threads));
+      joining.push((index) => helper.tryTest(tests[index] as Test, threads, { isHelper: true }));
     }
     return joining;
   };

@@ -18,9 +18,10 @@ export class Searcher implements AsyncDisposable {
    * as the calls of a {@link Child} do.
    *
    * @param threads the policy of this process. If either process finds that threads cannot be reused, the other one learns it.
+   * @param isHelper see {@link ThreadPolicy.tryTest}
    */
-  async tryTest(test: Test, threads: ThreadPolicy): Promise<Tried> {
-    const reply = this.#child.call.tryTest({ ...test, isDistrusted: threads.isDistrusted });
+  async tryTest(test: Test, threads: ThreadPolicy, { isHelper = false } = {}): Promise<Tried> {
+    const reply = this.#child.call.tryTest({ ...test, isDistrusted: threads.isDistrusted, isHelper });
     const settle = (): void => {
       if (this.#last === last) this.#last = undefined;
     };

@@ -36,10 +36,18 @@ export async function testSystem(
   const seeded = { system, options: { ...options, seed: seedOf(options) } };
   const threads = new ThreadPolicy({ defersViolations: true });
   if (given?.isDistrusted) threads.distrust();
+  await using helpersEnded = new AsyncDisposableStack();
   const search = async (): Promise<Found> => {
-    await using scheduler = new Scheduler(processors);
-    using _thisProcess = await scheduler.reserve(1);
-    return await selectTest(seeded, { threads, scheduler }, observer.print);
+    const scheduler = new Scheduler(processors);
+    try {
+      // For this process.
+      await scheduler.reserve(1);
+      return await selectTest(seeded, { threads, scheduler }, observer.print);
+    } finally {
+      // The report does not wait until a busy helper has noticed this.
+      const ended = scheduler[Symbol.asyncDispose]();
+      helpersEnded.defer(() => ended);
+    }
   };
   const withPlan = async (selected: Found): Promise<readonly [Found, PreparedTest]> => {
     const prepared = await prepare(system, selected.options);

@@ -67,6 +67,7 @@ export interface TriedRun extends Run {
 }
 
 const NOTHING_KNOWN: Knowledge = { tests: 0, restarts: 'none', confirmed: [] };
+const SAMPLED_ELSEWHERE: Knowledge = { tests: 1, restarts: 'sampled', confirmed: [] };
 
 /** Runs the tests of one search in memory, as {@link decide} says. Systems without threads, such as those on the kit, simply run once. */
 export class ThreadPolicy {
@@ -95,13 +96,18 @@ export class ThreadPolicy {
     this.#isDistrusted = true;
   }
 
-  /** {@link runTest} in memory, for one of many tests of a system. */
+  /**
+   * {@link runTest} in memory, for one of many tests of a system.
+   *
+   * @param isHelper whether another process of the same search takes the first samples
+   */
   async tryTest(
     prepared: PreparedTest,
     options: Pick<RunOptions, 'needsMap'> = { needsMap: false },
+    { isHelper = false } = {},
   ): Promise<TriedRun> {
     const key = JSON.stringify([prepared.plan.system, prepared.settings]);
-    const known = this.#known.get(key) ?? NOTHING_KNOWN;
+    const known = this.#known.get(key) ?? (isHelper ? SAMPLED_ELSEWHERE : NOTHING_KNOWN);
     const environment = openEnvironment(prepared);
     const reuse = this.#isDistrusted
       ? undefined

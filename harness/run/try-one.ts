@@ -37,19 +37,22 @@ export interface SwarmTest {
   readonly run?: TriedRun;
 }
 
-/**
- * Prepares one simulated test, and runs it in memory.
- *
- * @param onFiles called before the test runs, if its nodes will write their output to a temporary folder
- */
+export interface TryOptions {
+  /** See {@link ThreadPolicy.tryTest}. */
+  readonly isHelper?: boolean;
+  /** Called before the test runs, if its nodes will write their output to a temporary folder. */
+  readonly onFiles?: () => void;
+}
+
+/** Prepares one simulated test, and runs it in memory. */
 export async function tryOne(
   { system, options }: Test,
   threads: ThreadPolicy,
-  onFiles?: () => void,
+  { isHelper, onFiles }: TryOptions = {},
 ): Promise<Required<SwarmTest>> {
   const prepared = await prepare(system, options);
   if (needsLogs(prepared)) onFiles?.();
-  const run = await threads.tryTest(prepared);
+  const run = await threads.tryTest(prepared, undefined, { isHelper });
   const { plan, result, marks, hasReused } = run;
   const roles = marksNamed(marks, 'role');
   const tried: Tried = {
