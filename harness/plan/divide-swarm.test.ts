@@ -1,25 +1,71 @@
+import { join } from 'node:path';
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { RunVerdict } from '../record/result.ts';
+import { argumentsOf } from '../support/shell-words.ts';
+import { parseTest } from './command-line.ts';
 import { divideSwarm, isBudgetSpent, recordedOf, type Work } from './divide-swarm.ts';
+import { prepare } from './prepare.ts';
 
-test('a simulated swarm is divided into tests of about 15 s with consecutive seeds', () => {
-  const options = { runtime: 'sim', nemesis: 'swarm', time: 60_000, nodes: 5 } as const;
-  expect(divideSwarm({ ...options, seed: 7 })).toEqual(
-    [28, 29, 30, 31].map((seed) => ({
-      ...options,
-      time: 15_000,
-      seed,
-      outages: seed === 31,
-    })),
+test('a simulated swarm divides its time among tests of about 15 s, each with a seed of its own', () => {
+  fc.assert(
+    fc.property(fc.integer({ min: 1000, max: 4_000_000 }), fc.nat(1000), (time, seed) => {
+      const options = { runtime: 'sim', nemesis: 'swarm', time, nodes: 5, seed } as const;
+      const tests = divideSwarm(options);
+      expect(Math.abs(tests.reduce((sum, one) => sum + (one.time ?? 0), 0) - time)).toBeLessThan(
+        tests.length,
+      );
+      const seeds = [...tests, ...divideSwarm({ ...options, seed: seed + 1 })].map((one) => one.seed);
+      expect(new Set(seeds).size).toBe(2 * tests.length);
+      expect(tests.some(({ outages }) => outages)).toBe(true);
+      // The run that records a test divides it again.
+      for (const one of tests.slice(0, 12)) expect(divideSwarm(one)).toEqual([one]);
+    }),
   );
-  expect(divideSwarm({ ...options, time: 10_000, seed: 7 })).toEqual([
-    { ...options, time: 10_000, seed: 7, outages: true },
-  ]);
-  expect(divideSwarm({ runtime: 'sim', nemesis: 'swarm' })).toHaveLength(240);
+  const options = { runtime: 'sim', nemesis: 'swarm', seed: 7 } as const;
+  expect(divideSwarm({ ...options, time: 10_000 })).toEqual([{ ...options, time: 10_000, outages: true }]);
   expect(divideSwarm({ ...options, outages: true }).filter(({ outages }) => !outages)).toEqual([]);
-  const long = divideSwarm({ ...options, time: 600_000 });
-  expect(long.map(({ time }) => time)).toEqual(Array.from({ length: 40 }, () => 15_000));
-  expect(new Set(long.map(({ seed }) => seed)).size).toBe(40);
+  const times = divideSwarm({ ...options, time: 180_000 }).map(({ time = 0 }) => time / 1000);
+  expect(times).toEqual([15, 15, 15, 15, 15, 15, 15, 15, 30, 15, 15]);
+});
+
+const STORE = join(import.meta.dirname, '../simulation/programs/testing/store-system.ts');
+const TOYKV = join(import.meta.dirname, '../../examples/toykv/system.ts');
+
+test.each([
+  ['raft', 'raft'],
+  ['a single Node program', STORE],
+  ['three Node programs', TOYKV],
+])(
+  'the first seven tests of a swarm of %s have every kind of fault, and the first one the basic kinds',
+  async (_, system) => {
+    for (const [seed, time] of [
+      [1, undefined],
+      [2, undefined],
+      [3, 60_000],
+      [4, 30_000],
+    ] as const) {
+      const first = divideSwarm({ runtime: 'sim', nemesis: 'swarm', seed, time }).slice(0, 7);
+      const tests = await Promise.all(first.map((options) => prepare(system, options)));
+      const planned = tests.map(({ plan }) => plan.faults.map(({ fault }) => fault));
+      expect(tests[0]?.faultKinds?.length).toBeGreaterThan(8);
+      expect(tests[0]?.faultKinds?.filter((kind) => !planned.flat().includes(kind))).toEqual([]);
+      if (system !== STORE)
+        expect(planned[0]).toEqual(expect.arrayContaining(['kill', 'pause', 'partition']));
+    }
+  },
+);
+
+test('a swarm has busy tests, and the command of each test with a role repeats its plan', async () => {
+  const tests = divideSwarm({ runtime: 'sim', nemesis: 'swarm', seed: 1 }).slice(0, 60);
+  const operations: number[] = [];
+  for (const options of tests.filter(({ role }) => role)) {
+    const { plan } = await prepare(TOYKV, options);
+    const again = await prepare(TOYKV, parseTest(argumentsOf(plan.reproduce).slice(3)).options);
+    expect([again.plan.faults, again.plan.phases]).toEqual([plan.faults, plan.phases]);
+    operations.push((plan.phases[0]?.perSecond ?? 0) * (plan.phases[0]?.seconds ?? 0));
+  }
+  expect(operations.filter((count) => count >= 1800)).toHaveLength(2);
 });
 
 test('expensive tests end a swarm sooner, but it has at least twelve', () => {
@@ -28,7 +74,7 @@ test('expensive tests end a swarm sooner, but it has at least twelve', () => {
     while (!isBudgetSpent(done)) done.push(work);
     return done.length;
   };
-  const usual = { events: 3500, operations: 1000, marks: 0, elements: 0, ofPrograms: false };
+  const usual = { events: 3500, operations: 1000, marks: 0, elements: 0, ofPrograms: false, hasRole: false };
   expect(testsOf(usual)).toBe(100);
   for (const more of [{ events: 13_500 }, { elements: 400_000 }, { marks: 910 }])
     expect(testsOf({ ...usual, ...more })).toBe(50);

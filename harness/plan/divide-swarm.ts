@@ -1,5 +1,6 @@
 import type { RunVerdict } from '../record/result.ts';
 import { isSwarm } from './parse.ts';
+import { TOUR_PARTS, type SwarmRole } from './swarm.ts';
 import { seedOf, TIME_MS, type TestOptions } from './test-options.ts';
 
 /** The approximate duration of each test. */
@@ -16,23 +17,53 @@ const BUDGET = {
 const OF_PROGRAMS = { perTest: 3000, perMark: 40, perOperation: 8 } as const;
 const MIN_TESTS = 12;
 
+/** The places of the parts of the tour, in units of {@link TEST_MS}. Other tests come between them, so that a short swarm has both. */
+const TOUR_PLACES = [0, 2, 3, 5, 6];
+/** The place of the first busy test, the distance to the next one, and the length of each, in the same units. */
+const BUSY = { first: 8, every: 40, length: 2 } as const;
+
 /**
  * In the simulation, `--nemesis swarm` divides its time among several tests, and the seed draws each of them anew: what a
  * test can find depends more on its shape than on its duration. Returns the options of all tests, in their order. Any other
- * test is returned alone. Without `--outages`, only every ninth test, counted from the last, looks for lasting damage.
+ * test is returned alone.
+ *
+ * Some tests get a {@link SwarmRole}: five of the first seven make a tour of all kinds of fault, and a few later ones are busy and twice
+ * as long. A shorter swarm has a tour of fewer parts. Without `--outages`, only every ninth seed, counted from the last, looks for lasting damage.
  */
 export function divideSwarm(options: TestOptions): readonly TestOptions[] {
-  const { nemesis, runtime, time: ms = TIME_MS.swarm } = options;
-  if (runtime !== 'sim' || !isSwarm(nemesis)) return [options];
-  const seed = seedOf(options);
+  const { nemesis, runtime, role: given, time: ms = TIME_MS.swarm } = options;
+  if (runtime !== 'sim' || !isSwarm(nemesis) || given !== undefined) return [options];
   const count = Math.max(1, Math.round(ms / TEST_MS));
-  return Array.from({ length: count }, (_, i) => ({
-    ...options,
-    time: Math.round(ms / count),
-    seed: (seed * count + i) % 2 ** 32,
-    // Killing each node once takes a third of a short test.
-    outages: options.outages ?? (count - 1 - i) % 9 === 0,
-  }));
+  const seed = seedOf(options);
+  const seedNumber = (number: number): number => (seed * count + number) % 2 ** 32;
+  const tests: TestOptions[] = [];
+  // The tests with a role take their seeds from the end, so the others have consecutive ones.
+  let [low, high] = [0, count - 1];
+  for (let place = 0; place < count;) {
+    const role = roleAt(place, count, seedNumber(place), seedNumber(0));
+    const [number, length] = [role ? high-- : low++, role?.isBusy ? BUSY.length : 1];
+    tests.push({
+      ...options,
+      ...(role && { role }),
+      time: Math.round((length * ms) / count),
+      seed: seedNumber(number),
+      // Killing each node once takes a third of a short test.
+      outages: options.outages ?? (count - 1 - number) % 9 === 0,
+    });
+    place += length;
+  }
+  return tests;
+}
+
+/** The role of the test at a place in a swarm of `count` units. A swarm of one test leaves it to the seed. */
+function roleAt(place: number, count: number, seed: number, tourSeed: number): SwarmRole | undefined {
+  const tour = count > 1 ? TOUR_PLACES.filter((one) => one < count) : [];
+  if (tour.includes(place))
+    return { faults: { part: tour.indexOf(place), parts: tour.length, seed: tourSeed } };
+  const busyTests = (place - BUSY.first) / BUSY.every;
+  if (!Number.isInteger(busyTests) || place + BUSY.length > count) return undefined;
+  // The basic faults alternate with a scenario, which aims its crashes at unusual writes, such as those of a compaction.
+  return { faults: busyTests % 2 === 0 ? { part: 0, parts: TOUR_PARTS, seed } : 'scenario', isBusy: true };
 }
 
 /** What a simulated test has cost. */
@@ -44,6 +75,8 @@ export interface Work {
   /** See {@link Simulation.elements}. */
   readonly elements: number;
   readonly ofPrograms: boolean;
+  /** Whether {@link divideSwarm} has given it a role. */
+  readonly hasRole: boolean;
 }
 
 /**
@@ -51,8 +84,10 @@ export interface Work {
  * measuring time, so that a seed has the same result on every machine.
  */
 export function isBudgetSpent(done: readonly Work[]): boolean {
-  const spent = done.reduce((sum, work) => sum + costOf(work), 0);
-  return done.length >= MIN_TESTS && spent >= BUDGET.messages;
+  // On the kit, the tests with a role are cheap. They come in addition to the scenarios, which find most there.
+  const counted = done.filter(({ ofPrograms, hasRole }) => ofPrograms || !hasRole);
+  const spent = counted.reduce((sum, work) => sum + costOf(work), 0);
+  return counted.length >= MIN_TESTS && spent >= BUDGET.messages;
 }
 
 function costOf({ events, operations, marks, elements, ofPrograms }: Work): number {

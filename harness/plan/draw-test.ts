@@ -8,7 +8,7 @@ import type { AnyWorkload } from '../workload.ts';
 import { loadWorkload } from './plugins.ts';
 import { applicationTimeMs } from './schedule-application.ts';
 import { isPromised, promisesOf, refutableBy, workloadFor, workloadsFor } from './select-models.ts';
-import { swarmTarget, wantsScenario } from './swarm.ts';
+import { drawRole, swarmTarget, TOUR_PARTS, type SwarmRole, type SwarmTarget } from './swarm.ts';
 import type { Pairs, TestOptions } from './test-options.ts';
 import { traitsOf } from '../traits.ts';
 
@@ -35,7 +35,28 @@ const SIMULATED_MIX: Shape = {
 };
 /** An operation of a Node program costs as much as dozens on the kit. */
 const MIX_OF_PROGRAMS: Shape = { ...SIMULATED_MIX, rates: [10, 30, 30, 30, 50, 50, 100] };
+/** The usual size, so that all parts of a tour support the same faults. */
+const TOUR: Shape = { ...SIMULATED_SCENARIO, nodes: [3], rates: [25, 35, 50] };
+/** From 1,800 to 4,500 operations in 30 s. */
+const BUSY: Shape = { nodes: [3], clients: () => [12], rates: [60, 60, 100, 150] };
 const REAL: Shape = { nodes: [3, 3, 5], clients: anyClients };
+
+/** The mean durations of the faults of a tour and of the pauses between them, in ms. A busy test lets a node fall far behind. */
+const TOUR_INTERVALS_MS = { quiet: [300, 450, 700], busy: [1000], least: 250 } as const;
+
+function shapeOf({ faults, isBusy }: SwarmRole, target: SwarmTarget): Shape {
+  if (target === 'real') return REAL;
+  if (isBusy) return BUSY;
+  if (faults === 'mix') return target === 'kit' ? SIMULATED_MIX : MIX_OF_PROGRAMS;
+  return faults === 'scenario' ? SIMULATED_SCENARIO : TOUR;
+}
+
+/** The faults of a tour come in turn, which lets each kind occur often. A tour of fewer parts has more kinds in each, and shorter faults. */
+function drawInterval({ faults, isBusy }: SwarmRole, random: Random): number | undefined {
+  if (typeof faults !== 'object') return undefined;
+  const ms = random.pick(TOUR_INTERVALS_MS[isBusy ? 'busy' : 'quiet']);
+  return Math.max(TOUR_INTERVALS_MS.least, Math.round((ms * faults.parts) / TOUR_PARTS));
+}
 
 /**
  * Let the seed choose what the command line and the system leave open: the workload and its settings, the system's settings, the number
@@ -53,18 +74,19 @@ export async function drawTest(
   const { runtime = 'local' } = given;
   const random = seeded(seed).fork('test');
   const target = swarmTarget(traitsOf(runtime, system));
-  const hasScenario = wantsScenario(seed, target);
-  const mix = target === 'kit' ? SIMULATED_MIX : MIX_OF_PROGRAMS;
-  const shape = target === 'real' ? REAL : hasScenario ? SIMULATED_SCENARIO : mix;
+  const { role = drawRole(seed, target) } = given;
+  const shape = shapeOf(role, target);
+  // The workload and the system's options decide which faults are tolerated.
+  const shared = typeof role.faults === 'object' ? seeded(role.faults.seed).fork('test') : random;
   const draw = (workloads: readonly string[]) =>
-    drawWorkload(workloads, target === 'real', random.fork('workload'));
+    drawWorkload(workloads, target === 'real', shared.fork('workload'));
   // A model narrows the workloads, and the workload may narrow the options.
   const required = given.workload ?? (models && draw(await refutingWorkloads(system, given, models)));
   const drawnOptions = drawSystemOptions(
     system,
     { ...given, workload: required },
     models ?? [],
-    random.fork('options'),
+    shared.fork('options'),
   );
   const options = systemOptions(system, drawnOptions);
   const workload = required ?? draw(swarmWorkloadsOf(system, options));
@@ -86,8 +108,9 @@ export async function drawTest(
     // With few clients, all would soon wait for the service that has a fault.
     clients: given.clients ?? (isApplication ? undefined : random.fork('clients').pick(shape.clients(size))),
     rate: given.rate ?? rate,
-    // Most steps of scenarios take a majority down.
-    quorum: given.quorum ?? (hasScenario ? 'always' : undefined),
+    nemesisInterval: given.nemesisInterval ?? drawInterval(role, random.fork('interval')),
+    // Most steps of scenarios take a majority down. In a tour, a majority would hide what a single node has lost.
+    quorum: given.quorum ?? (role.faults === 'mix' ? undefined : 'always'),
     outages: given.outages ?? true,
     ...(target === 'real' && size === 1 && forOneServer(given)),
   };

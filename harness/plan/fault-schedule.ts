@@ -31,6 +31,8 @@ const maxActive = 3;
 const recoveryMs = 600;
 /** A shorter fault would end before a probe could confirm it. */
 const minDurationMs = 20;
+/** See {@link scheduleInTurn}. */
+export const MANY_KINDS = 4;
 
 /**
  * Choose the faults of the main phase, which lasts `ms` milliseconds. It is divided into windows of about 5 s.
@@ -77,7 +79,8 @@ export function scheduleFaults(
 
 /**
  * One fault after the other, as in Jepsen and Maelstrom. Faults and pauses last from half of `intervalMs` to one and a half times that.
- * Even a short run has a fault, and a pause before and after it.
+ * Even a short run has a fault, and a pause before and after it. With {@link MANY_KINDS} or more, no kind is repeated before all have had
+ * their turn, because a short run would otherwise miss some.
  */
 export function scheduleInTurn(
   possible: readonly PossibleFault[],
@@ -90,8 +93,10 @@ export function scheduleInTurn(
   const period = (): number => Math.max(minDurationMs, Math.round(intervalMs * (0.5 + random.fraction())));
   const end = Math.round(ms - Math.min(1000, ms * 0.1));
   const schedule: ScheduledFault[] = [];
+  const round: PossibleFault[] = [];
   for (let atMs = Math.min(period(), Math.round(ms / 4)); faults.length > 0 && atMs + minDurationMs <= end;) {
-    const fault = random.pick(faults);
+    if (round.length === 0 && faults.length >= MANY_KINDS) round.push(...random.shuffle(faults));
+    const fault = round.shift() ?? random.pick(faults);
     const durationMs = Math.min(fault.injectionMs ?? period(), end - atMs);
     const variant = randomVariant(fault, random);
     schedule.push({ number: schedule.length, fault: fault.name, variant, atMs, durationMs, exclusive: true });

@@ -142,7 +142,7 @@ function drawSwarm(
   const drawn =
     isApplication || isOneServer(target)
       ? drawForApplication(faults, options.seed, nodes)
-      : drawFaults(faults, options.seed, swarmTarget(traits), nodes);
+      : drawFaults(faults, options.seed, swarmTarget(traits), nodes, options.role);
   return {
     chosen: candidates.filter(({ fault }) => drawn.includes(fault)),
     kinds: faults.filter((fault) => !isScenario(fault)).map(({ name }) => name),

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Fault } from '../fault.ts';
 import { allFaults } from './fault-support.ts';
-import { drawFaults, wantsScenario, type SwarmTarget } from './swarm.ts';
+import { drawFaults, drawRole, type SwarmTarget } from './swarm.ts';
 
 const faults = await allFaults();
 const isScenario = ({ injectionMs }: Fault): boolean => injectionMs !== undefined;
@@ -29,7 +29,7 @@ test('the seed determines a test, which has one supported scenario or some suppo
         expect(supported.filter((fault) => drawn.includes(fault))).toEqual(drawn);
         if (drawn.some(isScenario)) expect(drawn).toHaveLength(1);
         if (supported.some(isScenario) && !supported.every(isScenario))
-          expect(drawn.some(isScenario)).toBe(wantsScenario(seed, target));
+          expect(drawn.some(isScenario)).toBe(drawRole(seed, target).faults === 'scenario');
       },
     ),
   );

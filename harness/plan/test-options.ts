@@ -2,6 +2,7 @@
  * The options of a test, described once. This table gives their types, their checks, the flags of `labrys test` with their help,
  * and the command that repeats a run. A new option is a row here, and its use in `create-plan.ts` or `prepare.ts`.
  */
+import type { SwarmRole } from './swarm.ts';
 import * as v from 'valibot';
 import { UsageError } from '../errors.ts';
 import { didYouMean } from '../support/did-you-mean.ts';
@@ -281,6 +282,9 @@ export type GivenOptions = {
 /** The same after {@link parseOptions}. Durations are in milliseconds. */
 export type TestOptions = {
   readonly [Name in OptionName]?: Rows[Name] extends OptionRow<infer _, infer Value> ? Value : never;
+} & {
+  /** What this test contributes to its swarm. It is no option: the command that repeats the test has all that follows from it. */
+  readonly role?: SwarmRole;
 };
 
 /** `-w, --workload <name>` → `--workload` */

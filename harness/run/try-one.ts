@@ -68,6 +68,7 @@ export async function tryOne(
       operations: run.history.length,
       marks: marks.length,
       ofPrograms: prepared.system.simulation === undefined,
+      hasRole: options.role !== undefined,
     },
     figures: figuresOf(run, prepared.faultKinds ?? []),
     elections: roles.filter(({ details }) => details.role === 'leader').length,

@@ -210,7 +210,7 @@ test('a test of a swarm that cannot run is recorded', async () => {
     'could-not-run',
     expect.stringMatching(/child processes/),
   ]);
-  expect(read('plan.json')).toContain('--seed 3');
+  expect(read('plan.json')).toContain('--seed 5');
 });
 
 test.each([
