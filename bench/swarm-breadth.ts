@@ -1,0 +1,71 @@
+/**
+ * Which of the bugs of bench/quorum-store a swarm finds within some seconds of processor time each, beside the tests that an earlier version
+ * draws: `npm run bench -- swarm-breadth [SECONDS] [COMMIT] [OPTION...]`. The options are those of `labrys test`, such as `--seed 2`.
+ * All tests run in this version and in reused threads, so only the choice of tests differs.
+ */
+import { execFileSync } from 'node:child_process';
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseTest } from '../harness/plan/command-line.ts';
+import { prepare } from '../harness/plan/prepare.ts';
+import { runTest } from '../harness/run/run-test.ts';
+import { withReusedThreads } from '../harness/run/thread-policy.ts';
+import { argumentsOf } from '../harness/support/shell-words.ts';
+import { checkOut } from '../test/earlier.ts';
+import store from './quorum-store/system.ts';
+
+const [seconds = '180', commit = '00e223c5', ...more] = process.argv.slice(2);
+const root = join(import.meta.dirname, '..');
+const SYSTEM = './bench/quorum-store/system.ts';
+
+/** The commands of the first tests that the swarm of a version has. */
+function commandsOf(checkout: string): readonly string[] {
+  const { options } = parseTest([SYSTEM, '--runtime', 'sim', '--nemesis', 'swarm', '--seed', '1', ...more]);
+  const script = `
+    const { divideSwarm } = await import('./harness/plan/divide-swarm.ts');
+    const { prepare } = await import('./harness/plan/prepare.ts');
+    for (const options of divideSwarm(${JSON.stringify(options)}).slice(0, ${Number(seconds)}))
+      console.log((await prepare('${SYSTEM}', options)).plan.reproduce);`;
+  const words = ['--conditions=@labrys/source', '--input-type=module', '--eval', script];
+  return execFileSync(process.execPath, words, { cwd: checkout, encoding: 'utf8' }).trim().split('\n');
+}
+
+/** Runs tests until one has a violation or the time is up. Returns the number of that test, and the processor time in seconds. */
+async function search(commands: readonly string[], bug?: string) {
+  const before = process.cpuUsage();
+  for (const [index, command] of commands.entries()) {
+    const { options } = parseTest(argumentsOf(command).slice(3));
+    const prepared = await prepare(join(root, SYSTEM), { ...options, bug });
+    const { result } = await runTest(prepared, { needsMap: false, environment: withReusedThreads(prepared) });
+    const { user, system } = process.cpuUsage(before);
+    const spent = (user + system) / 1e6;
+    if (spent > Number(seconds)) break;
+    if (result.verdict === 'violation') return { test: index + 1, spent };
+  }
+  return undefined;
+}
+
+const earlier = checkOut(commit);
+const swarms = new Map<string, readonly string[]>();
+try {
+  cpSync(join(root, 'bench/quorum-store'), join(earlier.folder, 'bench/quorum-store'), { recursive: true });
+  swarms.set(commit, commandsOf(earlier.folder)).set('now', commandsOf(root));
+} finally {
+  earlier.remove();
+}
+
+// This also compiles the code, which would otherwise count against the first bug.
+for (const [version, commands] of swarms)
+  if (await search(commands.slice(0, 1)))
+    throw new Error(`the tests of ${version} accuse the correct server`);
+const bugs = Object.keys(store.bugs ?? {});
+const counts = new Map([...swarms.keys()].map((version) => [version, 0]));
+for (const bug of bugs)
+  for (const [version, commands] of swarms) {
+    const found = await search(commands, bug);
+    if (found) counts.set(version, (counts.get(version) ?? 0) + 1);
+    console.log(
+      `${bug}, ${version}: ${found ? `test ${found.test}, after ${found.spent.toFixed(1)} s` : 'not found'}`,
+    );
+  }
+for (const [version, count] of counts) console.log(`${version}: ${count} of ${bugs.length} bugs`);
