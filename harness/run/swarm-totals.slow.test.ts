@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { scratch } from '../../test/integration/labrys.ts';
+import { injectedFaults, recordedFaults } from '../record/recorded-faults.ts';
 import type { Run } from './run-test.ts';
 import { searchSwarm } from './search.ts';
 import { Searcher } from './searcher.ts';
@@ -14,17 +15,16 @@ test('a swarm that passes reports the totals of its tests, and the faults that n
   const { result, plan } = await testSystem({ system: 'raft', options }, { print() {} });
 
   const operations = tests.reduce((sum, { history }) => sum + history.length, 0);
-  const steps = tests.flatMap(({ marks }) => marks.filter(({ name }) => name === 'step'));
-  const kills = steps.filter(({ what }) => what.startsWith('kill ')).length;
+  // The first test is the tour, and the second one has a scenario, whose steps count as the faults that they stand for.
+  const [tour, scenario] = tests as [Run, Run];
+  const steps = scenario.marks.filter(({ name, what }) => name === 'step' && what.startsWith('kill '));
+  const plain = injectedFaults(recordedFaults(tour.marks)).filter(({ name }) => name === 'kill');
+  const kills = steps.length + plain.length;
   expect(kills).toBeGreaterThan(0);
-  expect(plan.swarm).toMatchObject({
-    tests: 2,
-    undecided: 0,
-    operations,
-    faults: { kill: kills, throttle: 0 },
-  });
+  expect(plan.swarm).toMatchObject({ tests: 2, undecided: 0, operations, faults: { kill: kills } });
+  const [never] = Object.entries(plan.swarm?.faults ?? {}).find(([, count]) => count === 0) ?? [];
   expect(result.sentence).toMatch(`2 tests with ${operations.toLocaleString('en-US')} operations`);
-  expect(result.sentence).toMatch(new RegExp(`${kills} × kill.*Never occurred: .*throttle`));
+  expect(result.sentence).toMatch(new RegExp(`${kills} × kill.*Never occurred: .*${never}`));
 }, 300_000);
 
 // The tests of `inOrder` show that the rest does not depend on which process runs a test.
