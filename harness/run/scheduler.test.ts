@@ -1,6 +1,9 @@
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Scheduler, usableProcessors } from './scheduler.ts';
+import { processorQuota, Scheduler, usableProcessors } from './scheduler.ts';
 
 const tick = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
@@ -57,4 +60,15 @@ test('no helper gets a processor that is taken, or that a job is waiting for', a
 test('each processor needs a gigabyte of free memory, except for the first', () => {
   const gigabytes = [0.2, 2.5, 64];
   expect(gigabytes.map((free) => usableProcessors(8, free * 2 ** 30))).toEqual([1, 2, 8]);
+});
+
+test('the quota of a control group limits the processors, unless it is -1 or absent', () => {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'labrys-test-'));
+  const quotas = [processorQuota(folder.path)];
+  writeFileSync(join(folder.path, 'cpu.cfs_period_us'), '100000\n');
+  for (const quota of ['-1', '250000']) {
+    writeFileSync(join(folder.path, 'cpu.cfs_quota_us'), `${quota}\n`);
+    quotas.push(processorQuota(folder.path));
+  }
+  expect(quotas).toEqual([Infinity, Infinity, 2]);
 });

@@ -1,5 +1,7 @@
 /** Shares the processors of the machine among the tests of a swarm or a night. */
+import { readFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
+import { join } from 'node:path';
 import type { ChildOptions } from './child.ts';
 import { Searcher } from './searcher.ts';
 
@@ -7,11 +9,22 @@ import { Searcher } from './searcher.ts';
 const TEST_BYTES = 2 ** 30;
 
 /**
- * The number of processors for which there is enough free memory, and at least 1. Node takes the limits of a container into account
- * for both.
+ * The number of whole processors that a control group of version 1 allows, or infinity. Node 24 overlooks such a quota in a container
+ * that has the controller `cpu` mounted by itself.
  */
+export function processorQuota(folder = '/sys/fs/cgroup/cpu'): number {
+  const read = (name: string): number => Number(readFileSync(join(folder, `cpu.cfs_${name}_us`), 'utf8'));
+  try {
+    const processors = read('quota') / read('period');
+    return processors > 0 ? Math.floor(processors) : Infinity;
+  } catch {
+    return Infinity;
+  }
+}
+
+/** The number of processors for which there is enough free memory, and at least 1. Both figures respect the limits of a container. */
 export const usableProcessors = (
-  processors = availableParallelism(),
+  processors = Math.min(availableParallelism(), processorQuota()),
   freeBytes = process.availableMemory(),
 ): number => Math.max(1, Math.min(processors, Math.floor(freeBytes / TEST_BYTES)));
 
