@@ -245,7 +245,7 @@ export class Load {
 
   #invokeRead(worker: ClientWorker, key: Key | undefined): boolean {
     this.#idle.splice(this.#idle.indexOf(worker), 1);
-    if (this.#tryInvoke(worker, true, key)) return true;
+    if (this.#tryInvoke(worker, { key })) return true;
     this.#idle.push(worker);
     return false;
   }
@@ -322,7 +322,8 @@ export class Load {
       }
       return this.#connect(worker);
     }
-    // Replicas may be behind for a millisecond only, so a session that has moved or hurries does not wait for an arrival.
+    // A replica may be behind for only a millisecond. A session that has just moved, or whose workload asks it to hurry, therefore
+    // invokes its next operation without waiting for an arrival.
     if (
       this.#sessions?.takeHurry(worker) &&
       !this.clients.isLimited(this.#time.now()) &&
@@ -337,8 +338,10 @@ export class Load {
 
   /**
    * Invoke the worker's next operation. Returns false if the source has none now, or if the worker must wait.
+   *
+   * @param targetedRead asks the source for a read, if possible of this key
    */
-  #tryInvoke(worker: ClientWorker, prefersRead = false, written?: Key): boolean {
+  #tryInvoke(worker: ClientWorker, targetedRead?: { readonly key: Key | undefined }): boolean {
     const phase = this.#phase;
     const { client } = worker;
     if (phase === undefined || phase.isStopped || worker.done || client === undefined) return false;
@@ -349,9 +352,10 @@ export class Load {
       const { source, random } = phase;
       const { process, node } = worker;
       const isBlocked = !this.clients.allowsBlockedWrites && this.#targetedReads.hasBlockedWrites(node, now);
-      const readOnly = prefersRead || isBlocked || this.clients.isReadOnly(node);
+      const readOnly = targetedRead !== undefined || isBlocked || this.clients.isReadOnly(node);
       const session = this.#sessions?.idFor(worker);
       const turn: Turn = { process, session, node: node.name, time: now, random, readOnly };
+      const written = targetedRead?.key;
       const next = this.#nextFor(client, source, written === undefined ? turn : { ...turn, written });
       if (next === 'wait') return false;
       if (next === 'done') {
@@ -532,7 +536,7 @@ export class Load {
   }
 
   #afterFailure(worker: ClientWorker): void {
-    // No node may ever reach the token of a write that was lost. That must not prevent the final reads.
+    // If the session's token refers to a write that was lost, every node may refuse it. The final reads then need a new session.
     if (this.#phase?.name === 'final' && worker.failures >= 2) this.#sessions?.beginAnother(worker);
     this.#sessions?.mayMove(worker, 'failure');
   }

@@ -77,7 +77,8 @@ export async function prepare(
   const faults = new Map(selected.chosen.map(({ fault }) => [fault.name, fault]));
   if (checkMachine) await requireMachineSupports(faults.values(), runtime);
   requireBoth(faults, options.upgrade, system);
-  // Faults of files call it. The first call loads a module that uses `Math.random`, which a running simulation forbids.
+  // Faults of the disk call `matchesGlob`. Its first call loads a module that uses `Math.random`, which is forbidden while a simulation
+  // runs, so that call is made here.
   if (traits.hasVirtualTime && needFailingDisks(faults.values())) matchesGlob('', '');
 
   const selection = { ...test, load, faults: selected, traits, nodes };

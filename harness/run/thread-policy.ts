@@ -115,6 +115,7 @@ export class ThreadPolicy {
     if (reuse === undefined)
       return { ...(await runTest(prepared, { ...options, environment })), hasReused: false };
 
+    // An error in reused threads may be their fault, so it counts as a failed run, which is repeated in new ones.
     const first = await runTest(prepared, { ...options, environment }).catch((error: unknown) => {
       if (reuse.threads === 0) throw error;
       return undefined;
@@ -131,6 +132,7 @@ export class ThreadPolicy {
       );
       if (hasSameHistory(first, second)) return accepted;
       this.distrust();
+      // A first run that had only new threads is right, whatever the second one did.
       if (!attempt.hasReused) return accepted;
     }
     const fresh = await runTest(prepared, options);
