@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import * as fc from 'fast-check';
 import type { Link, Network } from '../runtime.ts';
-import { sharedCuts } from './links.ts';
+import { sharedCuts, sharedShaping } from './links.ts';
 
 const names = ['n1', 'n2', 'n3', 'n4'];
 const links = names.flatMap((from) => names.filter((to) => to !== from).map((to): Link => ({ from, to })));
@@ -89,4 +89,18 @@ test('a refused undo can be retried', async () => {
   network.refuse = false;
   await undo();
   expect(network.cut()).toEqual([]);
+});
+
+test('two faults that shape one link act like two links in series, until one of them ends', async () => {
+  let shaped: unknown;
+  const shared = sharedShaping({ ...slowNetwork([0]), setShaping: async (all) => void (shaped = all) });
+  const link = { from: 'n1', to: 'n2' };
+  const first = { ...link, delayMs: 10, loss: 0.5, bytesPerSecond: 900 };
+  await shared.add([first]);
+  const undo = await shared.add([{ ...link, delayMs: 5, loss: 0.5, bytesPerSecond: 100, hold: true }]);
+  expect(shaped).toMatchObject([
+    { ...link, delayMs: 15, loss: 0.75, duplicate: 0, bytesPerSecond: 100, hold: true },
+  ]);
+  await undo();
+  expect(shaped).toMatchObject([first]);
 });

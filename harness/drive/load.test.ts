@@ -273,3 +273,32 @@ test('a client that only ever throws ends the run, unless the system refuses or 
     'completed',
   ]);
 });
+
+test('without a rate, workers that waited for a result continue as soon as it is known', async () => {
+  let isWritten = false;
+  const { operations } = await play({
+    clients: 2,
+    phases: [main({ seconds: 0.003 })],
+    source: () => ({
+      next: ({ process }) => (isWritten || process === 0 ? { f: 'write', key: 'x', value: process } : 'wait'),
+      observe: ({ type }) => void (isWritten ||= type === 'ok'),
+    }),
+  });
+  expect(operations.find(({ process }) => process === 1)?.callTime).toBe(operations[0]?.returnTime);
+});
+
+test('without a rate, no operation begins while the event loop is late, so that timers can run', async () => {
+  const { operations } = await play({
+    clients: 1,
+    phases: [main({ seconds: 0.1 })],
+    source: () => repeating('write'),
+    // From the tick at 40 ms on, each periodic timer fires 25 ms late.
+    prepare: ({ time }) =>
+      time.after(30, () => {
+        const { after } = time;
+        Object.assign(time, { after: (ms: number, then: () => void) => after(ms === 20 ? 45 : ms, then) });
+      }),
+  });
+  const calls = operations.map(({ callTime }) => msOf(callTime));
+  expect(calls.filter((ms) => ms >= 70 && ms <= 85)).toEqual([70, 85]);
+});

@@ -105,3 +105,30 @@ test.each<readonly [Tolerating, string, readonly string[]]>([
     expect(seen).toEqual([tolerated, delayed, []]);
   },
 );
+
+test('a node that has used up its time after a restart gets only ten more seconds after the faults', async () => {
+  let isStuck = false;
+  const restarting: Fault = {
+    ...kill,
+    async inject(context, variant) {
+      const injection = await kill.inject(context, variant);
+      isStuck = true;
+      return { ...injection, heal: () => injection.heal().catch(() => {}) };
+    },
+  };
+  const { summary } = await driven(
+    { ...SHORT, faults: [{ ...scheduled(0, 'kill', 1000, 1000), variant: 'first' }] },
+    {
+      faults: [restarting],
+      systemFrom: (own) => ({
+        ...own,
+        readySeconds: 20,
+        ready: async ({ name }) => expect(isStuck && name === 'n1').toBe(false),
+      }),
+    },
+  );
+  expect([summary.failure?.message, Math.floor(summary.seconds)]).toEqual([
+    expect.stringContaining('did not recover'),
+    2 + 20 + 10,
+  ]);
+});

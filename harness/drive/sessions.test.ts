@@ -164,6 +164,37 @@ describe('under load', () => {
     expect([count(operations, 'node'), count(operations, 'session')]).toEqual([2, expected]);
   });
 
+  test.each(['operations', 'connections'])('a session leaves a node that refuses its %s', async (refused) => {
+    const refuse = ({ name }: Node): void => {
+      if (name === 'n1') throw new NotApplied('refused');
+    };
+    const { operations } = await play({
+      clients: 1,
+      sessions: { ...MOVING, needToken: false },
+      source: writes('stay'),
+      ...(refused === 'operations'
+        ? { perform: (_, __, { node }) => refuse(node) }
+        : {
+            binding: {
+              workload: 'register',
+              open: async ({ node }) => (refuse(node), { write: async () => {} }),
+            },
+          }),
+    });
+    expect(operations.at(-1)).toMatchObject({ outcome: 'ok', node: expect.not.stringMatching('n1') });
+  });
+
+  test('sessions move to a suspect node more often than to another one', async () => {
+    const { operations } = await play({
+      ...one,
+      source: writes('move'),
+      prepare: ({ suspects }) => suspects.marked('fault', '', { nodes: ['n3'], details: { cuts: [] } }),
+    });
+    const moves = operations.slice(1).filter((_, i) => operations[i]?.node !== 'n3');
+    // Three in four are expected, and half would be without the preference.
+    expect(moves.filter(({ node }) => node === 'n3').length / moves.length).toBeGreaterThan(0.625);
+  });
+
   test('sessions do not move to a node whose clients are redirected', async () => {
     const { operations } = await play({
       ...one,

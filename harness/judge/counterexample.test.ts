@@ -82,6 +82,11 @@ test('the last restart of the node that answered is shown, too, because it may h
     fault('partition', 'n2', 19, 22),
   ];
   expect(faultsAround([write, read], faults).map(({ from }) => from)).toEqual([5, 19]);
+  const restarts = faults.map((one): RecordedFault => ({
+    ...one,
+    leaves: one.from === 3 ? 'restarted' : 'paused',
+  }));
+  expect(faultsAround([write, read], restarts).map(({ from }) => from)).toEqual([3, 19]);
   const outages = [0, 3, 5, 7, 30].map((from) => fault('outage', 'n2', from, from + 0.5));
   expect(faultsOf([write, read], outages)).toMatchObject({
     faults: [{ from: 0 }, { from: 7 }],
@@ -113,7 +118,7 @@ test('a counterexample that fills several screens keeps the read in question', (
     { ...read, index: 600, type: 'invoke' },
     { ...read, index: 601, type: 'ok', value: 7 },
   ]);
-  const { operations, omitted } = operationsOf(anomaly(...history.f.keys()), history);
+  const { operations, omitted } = operationsOf(anomaly(...[...history.f.keys()].toReversed()), history);
   expect(operations).toHaveLength(16);
   expect(operations.at(-1)).toMatchObject({ f: 'read', output: 7 });
   expect(omitted).toBe('285 more operations are not shown: add, with a sum of 1,140.');

@@ -36,7 +36,9 @@ const declared: Step = [
 ];
 const driver = command(1, 'driver', undefined, 'k1');
 
-function judged(...steps: readonly Step[]) {
+const judged = (...steps: readonly Step[]) => judgedWith(PLAN, steps);
+
+function judgedWith(plan: Plan, steps: readonly Step[]) {
   let [now, fault] = [0, 0];
   const recorder = memoryRecorder({ ...realTime(), now: () => now });
   const details = { fault: 'kill', effect: 'n1', evidence: { outcome: 'confirmed', how: 'dead' } } as const;
@@ -50,7 +52,7 @@ function judged(...steps: readonly Step[]) {
     record(recorder);
   }
   const { history, marks } = withKnownMarks(readJsonl(recorder.text(), 'history.jsonl'));
-  const { checked, findings = [], results } = checkProperties(history, marks, PLAN) ?? {};
+  const { checked, findings = [], results } = checkProperties(history, marks, plan) ?? {};
   const missing = findings.filter(({ enough }) => !enough).map(({ what }) => what);
   return { valid: checked?.verdict.valid, missing, story: checked?.shown?.story, results };
 }
@@ -99,4 +101,70 @@ test('assertions of different kinds may share a message, and an unmet `sometimes
     results: [{ outcome: 'held' }, { outcome: 'not reached' }],
   });
   expect(judged(driver, assertion(5.5, 'always', false)).valid).toBe(false);
+});
+
+const APPLICATION = { ...PLAN, workload: { name: 'application' } } as Plan;
+const invariant = (forEachKey?: true): Step => [
+  0,
+  (recorder) =>
+    recorder.mark('property', 'check', { details: { kind: 'always', source: 'invariant', forEachKey } }),
+];
+/** Successful actions on the key k1, one each second from second 10 on. */
+const actions = (count: number): Step[] =>
+  Array.from({ length: count }, (_, i) => command(10 + i, 'buy', undefined, 'k1'));
+const CHECKED = command(31, 'check', true);
+const UNCHECKED = 'properties were checked after the faults';
+
+test.each<readonly [string, readonly Step[], boolean | 'unknown', readonly string[]]>([
+  ['ten actions succeed', [invariant(), ...actions(10), CHECKED], true, []],
+  [
+    'only nine do',
+    [invariant(), ...actions(9), command(25, 'buy', new Error()), CHECKED],
+    true,
+    ['at least 10 actions succeeded'],
+  ],
+  [
+    'one kind of action never succeeds',
+    [invariant(), ...actions(10), command(7, 'refund', new Error()), CHECKED],
+    true,
+    ['each action succeeded'],
+  ],
+  [
+    'the final check ends in an error',
+    [invariant(), ...actions(10), command(31, 'check', new Error())],
+    'unknown',
+    [UNCHECKED],
+  ],
+  ['each key is checked', [invariant(true), ...actions(10), command(31, 'check', true, 'k1')], true, []],
+  [
+    'a key is not',
+    [
+      invariant(true),
+      ...actions(10),
+      command(25, 'buy', new Error(), 'k2'),
+      command(31, 'check', true, 'k1'),
+    ],
+    'unknown',
+    [UNCHECKED],
+  ],
+  [
+    'an invariant fails during a fault',
+    [invariant(), ...actions(10), command(7, 'check', FAILED), CHECKED],
+    false,
+    [],
+  ],
+])('the verdict and the missing evidence of an application if %s', (_, steps, valid, missing) => {
+  expect(judgedWith(APPLICATION, steps)).toMatchObject({ valid, missing });
+});
+
+test('commands may fail from a second before a crash on, and at any time if crashes are allowed', () => {
+  const crash = (at: number): Step => [at, (recorder) => recorder.mark('crash', 'n1 crashed', {})];
+  const steps = [declared, driver, command(20, 'driver', new Error()), CHECKED];
+  expect(judged(...steps, crash(21)).missing).toEqual([]);
+  expect(judged(...steps, crash(22)).missing).toEqual(['commands ended as they should']);
+  expect(judgedWith({ ...PLAN, requires: { ...PLAN.requires, allowCrashes: true } }, steps).missing).toEqual(
+    [],
+  );
+  // In the final phase, a crash no longer excuses a failed check.
+  expect(judged(declared, driver, crash(22), command(31, 'check', FAILED)).valid).toBe(false);
 });
