@@ -169,3 +169,14 @@ test('after broadcasts, the number of messages is shown', () => {
   expect(shown('broadcast')).toContain('500 messages between nodes, 2.5 for each operation.');
   expect(shown('register')).not.toContain('messages');
 });
+
+test('a pass says if most faults of an application did not fit into the run', () => {
+  const run = samples.pass();
+  const planning = (count: number): samples.SampleRun => {
+    const fault = { fault: 'kill', variant: 'service', atMs: 0, durationMs: 1 };
+    const faults = Array.from({ length: count }, (_, number) => ({ ...fault, number, turn: number }));
+    return { ...run, plan: { ...run.plan, faults } };
+  };
+  expect(plain(planning(100))).toMatch(/Only \d+ of 100 planned faults fitted into the run/);
+  expect(plain(planning(run.result.metrics.faults))).not.toContain('planned fault');
+});

@@ -275,6 +275,7 @@ function checkLines(plan: Plan, result: Result, paint: Paint, width: number): st
   return [
     ...lines,
     ...metricsLine(result),
+    ...unreachedFaultLines(plan, result),
     ...versionLine(plan, result),
     ...broadcastLines(plan, result),
     ...jobsLine(result),
@@ -335,6 +336,16 @@ function metricsLine({ metrics }: Result): string[] {
   const skipped = faultsSkipped === undefined ? '' : ` ${formatCount(faultsSkipped)} skipped.`;
   return [
     `  ${formatCount(operations)} operations: ${formatCount(ok)} ok, ${formatCount(failed)} failed, ${formatCount(unknown)} unknown. ${injected}${skipped}`,
+  ];
+}
+
+/** The faults of an application wait for each other, so slow restarts leave no time for the last ones, nor for the services that those would hit. */
+function unreachedFaultLines({ faults: planned }: Plan, { verdict, metrics }: Result): string[] {
+  const reached = metrics.faults + (metrics.faultsSkipped ?? 0);
+  const takeTurns = planned.every(({ turn }) => turn !== undefined);
+  if (verdict !== 'pass' || !takeTurns || reached >= planned.length / 2) return [];
+  return [
+    `  Only ${formatCount(reached)} of ${plural(planned.length, 'planned fault')} fitted into the run. Try a longer --time.`,
   ];
 }
 
