@@ -108,6 +108,10 @@ function checkWithSources(
   const began = context?.now() ?? 0;
   const decided = decideOpenSources(listsAsValues(txns), level, context);
   if (!decided) return judgeRegisters(txns, check, context, level);
+  // The general search tries few sources other than the latest delete, which is not enough for many reads of old snapshots.
+  const hasOldSnapshots =
+    needsOrder(requirementOf(level)) && decided.levels['strong snapshot isolation'] !== 'proven';
+  if (decided.valid === true && hasOldSnapshots && txns.length > MAX_FOR_OLD_SNAPSHOTS) return decided;
   if (context?.defersMap && decided.valid === true) return { ...decided, isMapDeferred: true };
   // The general search also decides other levels, and shows why no source explains a read.
   const limits = context && extraBudget(context, began, EXTRA_MS);
@@ -149,6 +153,8 @@ function decideOpenSources(
 
 /** In shorter histories the general search tries enough sources. */
 const MIN_FOR_GUESSES = 32;
+/** In longer histories with deletes and old snapshots, a level that holds is not followed by the others. */
+const MAX_FOR_OLD_SNAPSHOTS = 2000;
 
 function checkLevel(
   txns: Transactions,
