@@ -108,6 +108,9 @@ test.each<readonly [string, Given, string]>([
 
 const WITHOUT_N2: readonly Write[] = [[3, 'write', 'n2']];
 const onKit = { traits: traitsOf('sim', { simulation: () => expect.unreachable() }) };
+const serving = (serves: (name: string) => boolean) => ({
+  system: { serves: ({ name }: Node) => serves(name) },
+});
 const fixedLeader = (leaders: () => Promise<unknown>) => ({ system: { fixedLeader: true, leaders } });
 
 test.each<readonly [string, Given, string]>([
@@ -117,6 +120,8 @@ test.each<readonly [string, Given, string]>([
   ['on the kit, only a dispensable one', { writes: WITHOUT_N2, request: onKit }, 'n2'],
   ['not one that some kind of write may need', { writes: [...WITHOUT_N2, [4, 'lock']], request: onKit }, ''],
   ['not one that was up when the write began', { writes: [[1, 'write', 'n2']], request: onKit }, ''],
+  ['not the only node that serves clients', { request: serving((name) => name === 'n1') }, 'n2 n3'],
+  ['not the only node that serves none', { request: serving((name) => name !== 'n1') }, 'n2 n3'],
   ['not a fixed leader', { request: fixedLeader(async () => [{ node: 'n1' }, { node: 'n3' }]) }, 'n2'],
   [
     'only a dispensable one if the fixed leader is unknown',

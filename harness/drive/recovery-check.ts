@@ -123,14 +123,17 @@ export class RecoveryCheck {
 
   /**
    * First those nodes without which the others are known to serve. Products with three or more nodes can usually do without any
-   * other one as well, except for a leader that is never replaced. A single client stays with the first node, and sees nothing
-   * while that one is down.
+   * other one as well, except for a leader that is never replaced, and for a node that is the only one of its kind, such as the store
+   * beside some workers. A single client stays with the first node, and sees nothing while that one is down.
    */
   async #nodesToKill(): Promise<readonly Node[]> {
     const { plan, cluster, system, settings, time, traits, signal } = this.#request;
     const known = new Set(this.#dispensable.keys());
+    const hasPeer = (node: Node): boolean =>
+      cluster.nodes.some((other) => other !== node && system.serves?.(other) === system.serves?.(node));
     const all = cluster.nodes
       .slice(plan.clients === 1 ? 1 : 0)
+      .filter((node) => known.has(node.name) || hasPeer(node))
       .toSorted((a, b) => Number(known.has(b.name)) - Number(known.has(a.name)));
     if (traits.mayNeedEveryNode || cluster.nodes.length < 3) return all.filter(({ name }) => known.has(name));
     if (!system.fixedLeader) return all;
