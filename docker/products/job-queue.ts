@@ -87,6 +87,10 @@ const STORES = {
   },
 } satisfies Record<string, Store>;
 
+/** The URL of the store on this node, for the clients of further workloads. */
+export const storeUrl = (name: StoreName, node: Pick<Node, 'address'>): string =>
+  STORES[name].url(node.address(STORES[name].port));
+
 const STORE_NODE = 'store';
 /** For Bash: waits until `$1`, which is `host:port`, accepts connections, and then runs the other arguments. */
 const AFTER_STORE = 'until : < "/dev/tcp/${1%:*}/${1##*:}"; do sleep 0.1; done 2> /dev/null; exec "${@:2}"';

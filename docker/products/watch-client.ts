@@ -145,9 +145,11 @@ class Subscription {
  * The client of the workload `watch` for such a library. Use it with the workload's option `begins: 'now'`. A subscription outlives the
  * client that opened it, because Labrys replaces a client after each write of unknown outcome, and the subscription is there to meet faults.
  */
-export function subscriberOn(open: (connection: Connection) => SubscribedStore): ClientBinding {
-  return clientFor(watch, (connection) => {
-    const store = open(connection);
+export function subscriberOn(
+  open: (connection: Connection) => SubscribedStore | Promise<SubscribedStore>,
+): ClientBinding {
+  return clientFor(watch, async (connection) => {
+    const store = await open(connection);
     /** The subscription that this client has served last. Its session has ended if a watch comes without a token. */
     let last: Subscription | undefined;
     return {

@@ -92,7 +92,7 @@ export async function drawTest(
   const workload = required ?? draw(swarmWorkloadsOf(system, options));
   // The size of a real product may be part of its design, and over ssh the machines determine it.
   const hasFixedSize = runtime === 'ssh' || (system.simulation === undefined && system.size !== undefined);
-  const minNodes = system.minNodes?.({ options, bug: given.bug, runtime }) ?? 1;
+  const minNodes = system.minNodes?.({ options, bug: given.bug, runtime }, workload) ?? 1;
   const nodes =
     given.nodes ?? (hasFixedSize ? undefined : Math.max(minNodes, random.fork('nodes').pick(shape.nodes)));
   const rate = system.rate ?? (shape.rates && random.fork('rate').pick(shape.rates));

@@ -83,7 +83,7 @@ export async function prepare(
 
   const selection = { ...test, load, faults: selected, traits, nodes };
   const plan = planTest(selection);
-  checkSize(plan.nodes.length, system, settings);
+  checkSize(plan.nodes.length, system, settings, load.workload.name);
   checkRecipes(plan, system, settings);
   return {
     plan,
@@ -103,8 +103,8 @@ export async function prepare(
 }
 
 /** Refuse a test with too few nodes. */
-function checkSize(nodes: number, { name, minNodes }: System, settings: Settings): void {
-  const required = minNodes?.(settings) ?? 1;
+function checkSize(nodes: number, { name, minNodes }: System, settings: Settings, workload: string): void {
+  const required = minNodes?.(settings, workload) ?? 1;
   if (nodes < required)
     throw new UsageError(`${name} does not work with ${nodes === 1 ? 'one node' : `${nodes} nodes`}`, {
       hint: `Use --nodes ${required}, or more.`,

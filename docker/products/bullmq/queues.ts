@@ -1,5 +1,6 @@
 import type { EventEmitter } from 'node:events';
 import type { BackendFactory, QueueOptions } from 'bullmq';
+import type { Settings } from 'labrys';
 
 /** BullMQ has no groups, so all jobs that have one share the queue `ordered`, which runs one job at a time. */
 export const [PLAIN, ORDERED] = ['plain', 'ordered'];
@@ -13,6 +14,9 @@ function verify(client: EventEmitter, done: () => void): void {
   client.on('error', () => {});
   done();
 }
+
+export const storeOf = (options: Settings['options']): 'redis' | 'postgresql' =>
+  options['store'] === 'postgresql' ? 'postgresql' : 'redis';
 
 /** The library, and the last two arguments of its constructors for the store with this URL. */
 export async function bullmqAt(store: string) {

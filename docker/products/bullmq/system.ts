@@ -1,20 +1,25 @@
 import { jobQueue, nodeProgram } from 'labrys/job-queue';
 import { type Payload, READY_TEXT } from '../job-worker.ts';
-import type { Settings } from 'labrys';
-import { BACKOFF_MS, bullmqAt, LOCK_MS, ORDERED, PLAIN } from './queues.ts';
+import { defineSystem, type Settings } from 'labrys';
+import { BACKOFF_MS, bullmqAt, LOCK_MS, ORDERED, PLAIN, storeOf } from './queues.ts';
+import { watchClient } from './watch.ts';
 
-const storeOf = (options: Settings['options']): 'redis' | 'postgresql' =>
-  options['store'] === 'postgresql' ? 'postgresql' : 'redis';
 const packages = ({ options }: Settings): string[] => [
   'bullmq@6',
   storeOf(options) === 'redis' ? 'ioredis@5' : 'pg@8',
 ];
 
-export default jobQueue({
+const queue = jobQueue({
   name: 'bullmq',
   about: 'the job queue BullMQ, on Redis or on PostgreSQL, with workers as nodes',
   options: {
     store: { about: 'where BullMQ keeps its jobs', default: 'redis', choices: ['redis', 'postgresql'] },
+    'events-from': {
+      about:
+        'where a watcher of the workload watch begins; now: BullMQ’s default; last-id: after the last stored event',
+      default: 'now',
+      choices: ['now', 'last-id'],
+    },
   },
   store: storeOf,
   packages,
@@ -46,4 +51,17 @@ export default jobQueue({
       [Symbol.asyncDispose]: async () => void (await Promise.all([plain.close(), ordered.close()])),
     };
   },
+});
+
+/** The workload `watch` needs no workers. */
+export default defineSystem({
+  ...queue,
+  minNodes: (settings, workload) => (workload === 'watch' ? 1 : (queue.minNodes?.(settings) ?? 1)),
+  clients: [...queue.clients, watchClient],
+  workloads: {
+    ...queue.workloads,
+    // QueueEvents gives up a request after 10 s without an answer, and then pauses for up to 20 s before it connects again.
+    watch: { workload: 'watch', with: { begins: 'now', within: '30000' } },
+  },
+  swarmWorkloads: ['jobs'],
 });

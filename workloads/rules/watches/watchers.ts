@@ -103,11 +103,9 @@ export function receipt(event: Received, name: string = nameOf(event)): string {
   const { watch, watchBefore } = event;
   const action = hasMoved(event)
     ? `moved its watch from ${watchBefore?.node} to ${watch.node}`
-    : !watchBefore
-      ? 'began to watch'
-      : watch.input === 'restart'
-        ? 'restarted its watch'
-        : 'watched';
+    : watchBefore
+      ? 'watched'
+      : 'began to watch';
   return `${subject(watch)} ${action}${atTime(watch.callTime)} and received ${name}`;
 }
 

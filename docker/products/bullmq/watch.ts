@@ -1,0 +1,60 @@
+/** The client of the workload `watch`. A write adds a job that no worker takes, and a watcher is a `QueueEvents` that listens for `added`. */
+import { NotApplied } from 'labrys';
+import { storeUrl } from 'labrys/job-queue';
+import type { WatchEvent } from 'labrys/workloads/watch';
+import { subscriberOn, WAIT_MS } from '../watch-client.ts';
+import { bullmqAt, storeOf } from './queues.ts';
+
+const QUEUE = 'watched';
+/** BullMQ keeps about this many events. The default is 10,000. */
+const MAX_EVENTS = 1e9;
+const ignore = (): void => {};
+
+/** The name of a job is the key. Its id has the value, so a request that the library sends twice adds one job. */
+const jobIdOf = (value: number): string => `v${value}`;
+const eventOf = (name: string, jobId: string): WatchEvent => [name, Number(jobId.slice(1))];
+
+export const watchClient = subscriberOn(async ({ node, settings, time }) => {
+  const from = settings.options['events-from'];
+  const url = storeUrl(storeOf(settings.options), node);
+  const { Queue, QueueEvents, connection, backend } = await bullmqAt(url);
+  const streams = { events: { maxLen: MAX_EVENTS } };
+  const queue = new Queue(QUEUE, { connection, streams }, backend).on('error', ignore);
+
+  /** The latest value of each key according to the stored events, and the id of the last event. */
+  async function readAll(): Promise<{
+    readonly values: ReadonlyMap<string, number | null>;
+    readonly lastId: string;
+  }> {
+    const values = new Map<string, number | null>();
+    for (let lastId = '0'; ;) {
+      const events = (await queue.backend.readEvents(lastId, 1))?.[0]?.[1] ?? [];
+      if (events.length === 0) return { values, lastId };
+      for (const [id, fields] of events) {
+        const field = (name: string): string => fields[fields.indexOf(name) + 1] as string;
+        if (field('event') === 'added') values.set(...eventOf(field('name'), field('jobId')));
+        lastId = id;
+      }
+    }
+  }
+
+  return {
+    write: async ({ key, value }) => void (await queue.add(`${key}`, {}, { jobId: jobIdOf(value) })),
+    read: async ({ key }) => (await readAll()).values.get(`${key}`) ?? null,
+    async subscribe(receive) {
+      const lastEventId = from === 'last-id' ? (await readAll()).lastId : undefined;
+      const events = new QueueEvents(QUEUE, { connection, lastEventId }, backend).on('error', ignore);
+      events.on('added', ({ name, jobId }) => receive(eventOf(name, jobId)));
+      try {
+        await events.waitUntilReady();
+        // Without an id, the watch begins with its first request, of which the library gives no sign.
+        if (from !== 'last-id') await time.sleep(WAIT_MS).then(readAll);
+      } catch (cause) {
+        events.close().catch(ignore);
+        throw new NotApplied((cause as Error).message, { cause });
+      }
+      return () => events.close();
+    },
+    close: () => queue.close(),
+  };
+});
