@@ -2,6 +2,8 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { divideSwarm } from '../../plan/divide-swarm.ts';
 import { prepare } from '../../plan/prepare.ts';
+import { drawRole } from '../../plan/swarm.ts';
+import type { TestOptions } from '../../plan/test-options.ts';
 import { withReusedThreads } from '../../run/thread-policy.ts';
 import { runTest, type Run } from '../../run/run-test.ts';
 
@@ -10,10 +12,13 @@ vi.setConfig({ testTimeout: 900_000 });
 
 const system = join(import.meta.dirname, 'testing/store-system.ts');
 
-/** The first tests of `--nemesis swarm --seed 1`, up to a violation. None is repeated in new threads, which would take most of the time. */
-async function swarm(tests: number, bug?: string): Promise<readonly Run[]> {
+const testsOf = (bug?: string): readonly TestOptions[] =>
+  divideSwarm({ runtime: 'sim', nemesis: 'swarm', seed: 1, bug });
+
+/** Runs tests up to a violation. None is repeated in new threads, which would take most of the time. */
+async function runAll(tests: readonly TestOptions[]): Promise<readonly Run[]> {
   const runs: Run[] = [];
-  for (const options of divideSwarm({ runtime: 'sim', nemesis: 'swarm', seed: 1, bug }).slice(0, tests)) {
+  for (const options of tests) {
     const prepared = await prepare(system, options);
     runs.push(await runTest(prepared, { needsMap: false, environment: withReusedThreads(prepared) }));
     if (runs.at(-1)?.result.verdict === 'violation') break;
@@ -22,7 +27,10 @@ async function swarm(tests: number, bug?: string): Promise<readonly Run[]> {
 }
 
 test('a correct server passes, although scenarios cut its power and break its disk', async () => {
-  const runs = await swarm(10);
+  const scenarios = testsOf().filter(
+    ({ role, seed = 0 }) => (role ?? drawRole(seed, 'programs')).faults === 'scenario',
+  );
+  const runs = await runAll(scenarios.slice(0, 10));
   expect(runs.map(({ result }) => result.verdict)).not.toContain('violation');
   const steps = runs.flatMap(({ marks }) => marks.filter(({ name }) => name === 'step'));
   expect([...new Set(steps.map(({ what }) => what.split(' ')[0]))]).toEqual(
@@ -33,5 +41,5 @@ test('a correct server passes, although scenarios cut its power and break its di
 // Each needs a fault at another moment.
 test.each(['no-sync-at-start', 'ignores-log-error', 'keeps-torn-end', 'ignores-sync-error', 'replays-twice'])(
   'a swarm finds the bug %s',
-  async (bug) => expect((await swarm(70, bug)).at(-1)?.result.verdict).toBe('violation'),
+  async (bug) => expect((await runAll(testsOf(bug).slice(0, 70))).at(-1)?.result.verdict).toBe('violation'),
 );
