@@ -28,7 +28,8 @@ const BUSY = { first: 8, every: 40, length: 2 } as const;
  * test is returned alone.
  *
  * Some tests get a {@link SwarmRole}: five of the first seven make a tour of all kinds of fault, and a few later ones are busy and twice
- * as long. A shorter swarm has a tour of fewer parts. Without `--outages`, only every ninth seed, counted from the last, looks for lasting damage.
+ * as long. A shorter swarm has a tour of fewer parts. Without `--outages`, only the last test and every ninth one
+ * without a role look for lasting damage.
  */
 export function divideSwarm(options: TestOptions): readonly TestOptions[] {
   const { nemesis, runtime, role: given, time: ms = TIME_MS.swarm } = options;
@@ -42,15 +43,15 @@ export function divideSwarm(options: TestOptions): readonly TestOptions[] {
   for (let place = 0; place < count;) {
     const role = roleAt(place, count, seedNumber(place), seedNumber(0));
     const [number, length] = [role ? high-- : low++, role?.isBusy ? BUSY.length : 1];
+    place += length;
     tests.push({
       ...options,
       ...(role && { role }),
       time: Math.round((length * ms) / count),
       seed: seedNumber(number),
       // Killing each node once takes a third of a short test.
-      outages: options.outages ?? (count - 1 - number) % 9 === 0,
+      outages: options.outages ?? (place === count || (!role && (count - 1 - number) % 9 === 0)),
     });
-    place += length;
   }
   return tests;
 }
