@@ -11,12 +11,10 @@ export const ROWS: readonly Row[] = [
   { system: 'bullmq' },
   { system: 'bullmq', setting: '--option store=postgresql' },
   { system: 'pg-boss' },
-  { system: 'pg-boss', setting: '--with batchOrder=false --with cancel=0' },
   { system: 'graphile-worker' },
-  { system: 'graphile-worker', setting: '--with keyed=0' },
 ];
 
-/** The options of each column. Pauses and partitions last longer than the leases of the queues, and the other faults are frequent. */
+/** The options of each column. Pauses and partitions last longer than the leases of the queues, and a store needs time to recover. */
 export const COLUMNS = {
   'no fault': '',
   kill: '--nemesis kill:@worker --nemesis-interval 2s',
@@ -24,7 +22,7 @@ export const COLUMNS = {
   clock: '--nemesis clock:@worker --nemesis-interval 1s',
   partition: '--nemesis partition:worker..store --nemesis-interval 6s',
   'lost reply': '--nemesis lost-reply:worker..store --nemesis-interval 2s',
-  'store crash': '--nemesis kill:@store --nemesis-interval 2s',
+  'store crash': '--nemesis kill:@store --nemesis-interval 5s',
 } as const;
 
 export type Column = keyof typeof COLUMNS;

@@ -23,7 +23,7 @@ const queue = jobQueue({
   },
   store: storeOf,
   packages,
-  rate: 30,
+  rate: 20,
   with: { order: 'fifo', delay: 1500, fail: 0.2, backoff: BACKOFF_MS, lease: LOCK_MS },
   worker: (store, settings) =>
     nodeProgram(new URL('./worker.ts', import.meta.url), [store], settings, packages(settings)),

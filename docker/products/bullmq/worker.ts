@@ -8,7 +8,7 @@ await startWorker(async (store) => {
   // By default, a job fails for good when a second worker loses it.
   const options = {
     connection,
-    concurrency: 5,
+    concurrency: 20,
     lockDuration: LOCK_MS,
     stalledInterval: 200,
     maxStalledCount: 1000,

@@ -10,7 +10,7 @@ await startWorker((connectionString) =>
   run({
     connectionString,
     logger,
-    concurrency: 5,
+    concurrency: 15,
     pollInterval: 500,
     taskList: { job: (payload) => runJob(payload as Payload) },
   }),
