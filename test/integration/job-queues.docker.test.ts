@@ -1,3 +1,5 @@
+import { globSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { findTestEnvironment } from '../../harness/provision/docker/testing/test-environment.ts';
 import { labrys, scratch } from './labrys.ts';
@@ -8,13 +10,11 @@ test.skipIf(unless !== '')(
   `workers in containers reach Labrys, which knows them by name${unless}`,
   async () => {
     using results = scratch();
-    const words =
-      'test pg-boss --runtime docker --with batch=20 --with work=20 --rate 5 --time 6s --seed 1'.split(' ');
-    const { code, stdout } = await labrys(...words, '--results', results.path);
-    // pg-boss does not keep the order within a batch.
-    expect({ code, stdout }).toMatchObject({
-      code: 1,
-      stdout: expect.stringMatching(/worker\d started j\d+/),
-    });
+    const plainJobs = ['order=none', 'keyed=0', 'delay=0', 'fail=0'].flatMap((option) => ['--with', option]);
+    const words = 'test pg-boss --runtime docker --time 4s --seed 1'.split(' ');
+    const { code, stdout } = await labrys(...words, ...plainJobs, '--results', results.path);
+    expect({ code, stdout }).toMatchObject({ code: 0 });
+    const [history = ''] = globSync(join(results.path, '*/history.jsonl'));
+    expect(readFileSync(history, 'utf8')).toMatch(/"node":"worker\d","type":"invoke","f":"attempt"/);
   },
 );

@@ -35,7 +35,7 @@ describe.skipIf(noNamespaces !== undefined || missing !== '')(
 
     test('a client program and a worker in other languages show the life of a job that starts early', async () => {
       const { code, stdout, page } = await run(
-        'examples/job-queue/system.ts --client examples/job-queue/client.py --with delay=2000 --with fail=0 --rate 10 --time 3s',
+        'examples/job-queue/system.ts -w jobs --client examples/job-queue/client.py --with delay=2000 --with fail=0 --rate 10 --time 3s',
       );
       expect({ code, stdout }).toMatchObject({
         code: 1,

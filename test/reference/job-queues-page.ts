@@ -46,7 +46,7 @@ Each cell is one run of [the workload \`jobs\`](../how-to/a-job-queue.md) with t
 **L**ost, **D**uplicated (started again after they had succeeded), **O**verlapping (started again while they were running), or **R**eordered within their group.
 C, E and F count the jobs that ran although they were cancelled, were not yet due, or had been refused.
 
-A count in bold is a violation. The others were caused by the fault, and a queue that runs each job at least once allows them, so your handlers must
+A count in bold includes a violation. The others were caused by the fault, and a queue that runs each job at least once allows them, so your handlers must
 tolerate them. A dash means that nothing happened, and a question mark that the run was undecided.
 
 | \`npx labrys test …\` | version | ${COLUMN_NAMES.join(' | ')} |
@@ -61,7 +61,7 @@ counts. The seed repeats the faults but not the timing of real nodes, so the cou
 ${COLUMN_NAMES.flatMap((column) => (COLUMNS[column] === '' ? [] : `| ${column} | \`${COLUMNS[column]}\` |`)).join('\n')}
 
 - Kills, pauses and wrong clocks affect one worker at a time. Partitions and lost replies affect the links from all workers to the store.
-- A job counts as lost if it has not run 10 s after the last fault. Graphile Worker would run the jobs of a dead worker after four hours.
+- A job counts as lost if it has not run 10 s after the last fault. Graphile Worker would run the jobs of a dead worker after four hours. Losses are not counted after a wrong clock, which may only have postponed a job.
 - Labrys ends an attempt on time even if its worker is paused. So a job that another worker takes during a long pause counts as duplicated, and not as overlapping.
 - The systems shorten the leases of their queues to a few seconds. Their READMEs have the settings, and [the list of bugs](../bugs-found.md) explains the violations.
 

@@ -4,7 +4,11 @@ import { bullmqAt, LOCK_MS, ORDERED, PLAIN } from './queues.ts';
 await startWorker(async (store) => {
   const { Queue, Worker, connection, backend } = await bullmqAt(store);
   const ordered = new Queue(ORDERED, { connection }, backend).on('error', logError);
-  await ordered.setGlobalConcurrency(1).finally(() => ordered.close());
+  try {
+    await ordered.setGlobalConcurrency(1);
+  } finally {
+    await ordered.close();
+  }
   // By default, a job fails for good when a second worker loses it.
   const options = {
     connection,

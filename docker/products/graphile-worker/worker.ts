@@ -3,7 +3,7 @@ import { logError, type Payload, runJob, startWorker } from '../job-worker.ts';
 
 /** Leaves out the lines that the library writes for each job. */
 const logger = new Logger(() => (level, message, meta) => {
-  if (String(level) === 'error' && !meta?.['failure']) logError(message);
+  if (level === 'error' && !meta?.['failure']) logError(message);
 });
 
 await startWorker((connectionString) =>
