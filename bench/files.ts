@@ -104,7 +104,7 @@ const rows: readonly Row[] = [
 async function writeRun(path: string): Promise<void> {
   const results = join(folder, 'short');
   const test = 'test raft --runtime sim --nemesis kill,partition --time 60s --seed 1 --results';
-  execFileSync(process.execPath, [join(root, 'harness/cli/bin.js'), ...test.split(' '), results]);
+  execFileSync(process.execPath, [join(root, 'harness/cli/bin.js'), ...test.split(' '), results, '--quiet']);
   const [plan = ''] = globSync(join(results, '*/plan.json'));
   for (const name of ['plan.json', 'history.jsonl']) cpSync(join(plan, '..', name), join(path, name));
   await lengthenRun(path, operations);
