@@ -70,8 +70,8 @@ test.for(MODELS.filter(([name]) => name !== 'weak causal'))(
 /** Operations one after the other, each as session, name, input and output. */
 const eventsOf = (operations: readonly (readonly [number, string, unknown, unknown?])[]) =>
   operations.flatMap(([process, f, input, output]) => [
-    { process, f, key: 'x', type: 'invoke', value: input },
-    { process, f, key: 'x', type: 'ok', value: output },
+    { process, f, ...(f !== 'txn' && { key: 'x' }), type: 'invoke', value: input },
+    { process, f, type: 'ok', value: output },
   ]);
 
 test.for([
