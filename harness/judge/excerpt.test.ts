@@ -21,7 +21,9 @@ function recording(limits: Partial<ExcerptLimits> = {}) {
   const operations = () => [...readJsonl(excerpts.next()).history];
   /** The next excerpt, with operations such as `write x 1` and `read x 1`. */
   const next = () =>
-    operations().map(({ f, key, input, output }) => [f, key, input ?? output ?? []].flat().join(' '));
+    operations().map(({ f, key, input, output }) =>
+      [f, key, input ?? output ?? []].flat().map(String).join(' '),
+    );
   return { excerpts, recorder, perform, operations, next };
 }
 
