@@ -4,8 +4,7 @@ import type { Plan } from '../record/plan.ts';
 import type { NodeState } from '../runtime.ts';
 import type { CheckRequest, Judged } from './check-run.ts';
 import type { RunOptions } from './run-test.ts';
-import type { Selected } from './test-system.ts';
-import type { Tried } from './try-one.ts';
+import type { Selected, Tried } from './try-one.ts';
 
 export interface ChildFunctions {
   /**

@@ -1,7 +1,7 @@
 /** What `labrys test` does, in its own process or in a child. */
 import { EnvironmentError } from '../errors.ts';
 import type { Test } from '../plan/command-line.ts';
-import { divideSwarm, recordedOf, type Outcome } from '../plan/divide-swarm.ts';
+import { divideSwarm, recordedOf } from '../plan/divide-swarm.ts';
 import type { Plan } from '../record/plan.ts';
 import { prepare, type PreparedTest } from '../plan/prepare.ts';
 import { seedOf, type TestOptions } from '../plan/test-options.ts';
@@ -14,6 +14,7 @@ import { searchSwarm, type SearchOptions } from './search.ts';
 import type { Print } from './store.ts';
 import { NO_TESTS, withTest } from './swarm-totals.ts';
 import { ThreadPolicy, withReusedThreads, type TriedRun } from './thread-policy.ts';
+import type { Selected } from './try-one.ts';
 
 export interface TestSystemOptions extends Pick<Plan, 'night'>, Pick<RunOptions, 'needsMap'> {
   /** How many processors a simulated swarm may use. Default 1. */
@@ -96,16 +97,6 @@ export async function testSystem(
 
 const isFailure = (verdict: RunVerdict | undefined): boolean =>
   verdict === 'violation' || verdict === 'could-not-run';
-
-/** A test, with its result if it has run in memory. It can be sent to another process. */
-export interface Selected extends Pick<Plan, 'swarm'>, Partial<Outcome> {
-  readonly options: TestOptions;
-  readonly sentence?: string;
-  /** How many tests of the swarm have passed or shown a violation. */
-  readonly decided?: number;
-  /** See {@link ThreadPolicy.isDistrusted}. */
-  readonly isDistrusted?: boolean;
-}
 
 interface Found extends Selected {
   /** Its run in memory, if that has shown a violation in this process. */

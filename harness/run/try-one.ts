@@ -37,6 +37,16 @@ export interface SwarmTest {
   readonly run?: TriedRun;
 }
 
+/** A test, with its result if it has run in memory. It can be sent to another process. */
+export interface Selected extends Pick<Plan, 'swarm'>, Partial<Outcome> {
+  readonly options: TestOptions;
+  readonly sentence?: string;
+  /** How many tests of the swarm have passed or shown a violation. */
+  readonly decided?: number;
+  /** See {@link ThreadPolicy.isDistrusted}. */
+  readonly isDistrusted?: boolean;
+}
+
 export interface TryOptions {
   /** See {@link ThreadPolicy.tryTest}. */
   readonly isHelper?: boolean;

@@ -8,7 +8,7 @@ import type { Result } from '../../record/result.ts';
 import { workloadOf } from '../../run/check-run.ts';
 import { Child, type ChildOptions } from '../../run/child.ts';
 import { removeLeftovers } from '../../run/clean.ts';
-import type { Selected } from '../../run/test-system.ts';
+import type { Selected } from '../../run/try-one.ts';
 import { renderRun } from '../../report/report.ts';
 import { readVerdict } from '../../report/run-files.ts';
 import type { Interrupts } from '../../support/interrupt.ts';
