@@ -1,8 +1,10 @@
 import { expect, onTestFinished, test } from 'vitest';
-import type { Call, Connection } from '../client.ts';
+import set from '../../workloads/set.ts';
+import { clientFor, type Call, type Connection } from '../client.ts';
 import { quoted } from '../support/shell-words.ts';
 import { defineSystem } from '../system.ts';
 import { selectClient } from './select-client.ts';
+import { usualWorkload } from './select-models.ts';
 import { selectSystem } from './select-system.ts';
 
 const system = defineSystem({
@@ -16,6 +18,15 @@ const system = defineSystem({
 test('a system needs no clients of its own if a program is given', async () => {
   expect((await selectClient(system, { client: process.execPath })).clients).not.toEqual([]);
   await expect(selectClient(system, {})).rejects.toThrow('store has no clients');
+});
+
+test.each([
+  ['no workload', {}, 'register'],
+  ['only settings for jobs', { workloads: { jobs: { workload: 'jobs' } } }, 'jobs'],
+  ['only a client for sets', { clients: [clientFor(set, () => expect.unreachable())] }, 'set'],
+])('with a program, a system that has %s gets the right workload by default', async (_, own, expected) => {
+  const selected = await selectClient({ ...system, ...own }, { client: process.execPath });
+  expect(usualWorkload(selected, {}, new Map())).toBe(expected);
 });
 
 test.each([

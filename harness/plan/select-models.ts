@@ -92,12 +92,18 @@ export function workloadsFor(models: readonly ModelName[], refutable: Refutable)
   );
 }
 
-/** The workload without `-w` and `--model`: the best for the system's first promise, else `register`, else its first. */
+/**
+ * The workload without `-w` and `--model`: the best for the system's first promise, else `register`, else its first. A client program is
+ * bound to every workload, so its binding to `register` says nothing about the system.
+ */
 export function usualWorkload(system: System, options: Settings['options'], refutable: Refutable): string {
   const [promise] = promisesOf(system, options);
   const bound = system.clients.map(({ workload }) => workload);
   const [best] = promise === undefined ? [] : workloadsFor([promise], refutable);
-  return best ?? (bound.includes('register') ? 'register' : (bound[0] as string));
+  const hasRegisters = system.clients.some(
+    ({ workload, isProgram }) => workload === 'register' && !isProgram,
+  );
+  return best ?? (hasRegisters ? 'register' : (bound[0] as string));
 }
 
 /** The best workload for these models. Throws a {@link UsageError} if the system has none. */

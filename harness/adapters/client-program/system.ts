@@ -36,9 +36,13 @@ export function withClientProgram(
   const aliases = Object.entries(system.workloads ?? {}).filter(([, alias]) =>
     clients.some(({ workload }) => workload === alias.workload),
   );
+  const supported = [...system.clients, ...aliases.map(([, alias]) => alias)].map(({ workload }) => workload);
+  const preferred = supported.includes('register') ? ['register'] : [...supported, 'register'];
+  const usual = preferred.find((name) => clients.some(({ workload }) => workload === name));
   return {
     ...system,
-    clients,
+    // The first one is the default.
+    clients: clients.toSorted((a, b) => Number(b.workload === usual) - Number(a.workload === usual)),
     workloads: { ...WORKLOADS, ...Object.fromEntries(aliases) },
     // The program may support only one of them.
     swarmWorkloads: [],
