@@ -36,6 +36,8 @@ interface Explanation extends Pick<FailureOutput, 'reason' | 'hint'> {
   readonly exitCode: number;
 }
 
+const CONNECTION_ERRORS = ['ECONNREFUSED', 'ECONNRESET', 'EHOSTUNREACH', 'ETIMEDOUT'];
+
 /** An error that is neither a {@link LabrysError} nor thrown by the user's code is a bug in Labrys. */
 function explain(error: unknown): Explanation {
   if (error instanceof LabrysError) {
@@ -50,6 +52,13 @@ function explain(error: unknown): Explanation {
   if (location !== undefined) {
     const [reason, hint] = [`${location}: ${message}`, 'The error was thrown there, in your own code.'];
     return { reason, hint, text: `${reason}\n  ${hint}`, exitCode: 64 };
+  }
+  // Node creates the errors of sockets, so their stacks do not show whose socket it was.
+  if (error instanceof Error && 'code' in error && CONNECTION_ERRORS.includes(String(error.code))) {
+    const reason = `nothing handled the error of a connection: ${message}`;
+    const hint =
+      'If your clients use a library, listen for its "error" events, and await the promises that it returns. Otherwise this is a bug in Labrys; please report it.';
+    return { reason, hint, text: `${reason}\n  ${hint}`, exitCode: 70 };
   }
   return {
     reason: message || 'an error without a message',

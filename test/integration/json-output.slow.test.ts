@@ -86,6 +86,21 @@ const failures: readonly (readonly [
       ),
   ],
   [
+    'a connection whose error nothing handles',
+    70,
+    /nothing handled the error of a connection/,
+    () =>
+      inChild(
+        'test',
+        system(
+          'socket.mjs',
+          '',
+          "(await import('node:net')).connect(1, '127.0.0.1'); await new Promise(() => {});",
+        ),
+        ...SHORT,
+      ),
+  ],
+  [
     'a bug in Labrys',
     70,
     /a bug/,
