@@ -2,7 +2,7 @@
 import { escapeControls } from 'knossos-js/results';
 import { LabrysError, NodeError } from '../errors.ts';
 import { printError, printOut } from '../support/output.ts';
-import { locationOf } from '../support/source-location.ts';
+import { isFromOutside, locationOf } from '../support/source-location.ts';
 
 /** The output of `--json` if the exit code is 3, 64 or 70. A command that has done a part of its work adds its usual fields. */
 export interface FailureOutput {
@@ -36,8 +36,6 @@ interface Explanation extends Pick<FailureOutput, 'reason' | 'hint'> {
   readonly exitCode: number;
 }
 
-const CONNECTION_ERRORS = ['ECONNREFUSED', 'ECONNRESET', 'EHOSTUNREACH', 'ETIMEDOUT'];
-
 /** An error that is neither a {@link LabrysError} nor thrown by the user's code is a bug in Labrys. */
 function explain(error: unknown): Explanation {
   if (error instanceof LabrysError) {
@@ -53,12 +51,11 @@ function explain(error: unknown): Explanation {
     const [reason, hint] = [`${location}: ${message}`, 'The error was thrown there, in your own code.'];
     return { reason, hint, text: `${reason}\n  ${hint}`, exitCode: 64 };
   }
-  // Node creates the errors of sockets, so their stacks do not show whose socket it was.
-  if (error instanceof Error && 'code' in error && CONNECTION_ERRORS.includes(String(error.code))) {
-    const reason = `nothing handled the error of a connection: ${message}`;
+  if (isFromOutside(error)) {
+    const reason = `nothing handled an error of a library or a connection: ${message}`;
     const hint =
-      'If your clients use a library, listen for its "error" events, and await the promises that it returns. Otherwise this is a bug in Labrys; please report it.';
-    return { reason, hint, text: `${reason}\n  ${hint}`, exitCode: 70 };
+      'If your clients use a library, listen for its "error" events, and await the promises that it returns. Otherwise this is a bug in Labrys; please report it with the lines on stderr.';
+    return { reason, hint, text: `${reason}\n  ${hint}\n${stack}`, exitCode: 70 };
   }
   return {
     reason: message || 'an error without a message',

@@ -13,18 +13,26 @@ const FRAME = /^ {4}at (?:.* \()?(?:async )?((?:file:\/\/)?\/[^?\n]+?)(?:\?[^:\n
  * current folder. Undefined if no frame of its stack is outside of Labrys, Node and installed packages.
  */
 export function locationOf(error: unknown): string | undefined {
-  const stack = error instanceof Error ? (error.stack ?? '') : '';
-  for (const [, where = '', position] of stack.matchAll(FRAME)) {
-    const file = where.startsWith('file:') ? fileURLToPath(where) : where;
-    if (isUsersFile(file)) return `${displayPath(file)}${position}`;
-  }
-  return undefined;
+  const frame = framesOf(error).find(
+    ({ file }) => !isOwnFile(file) && !file.includes(`${sep}node_modules${sep}`),
+  );
+  return frame && `${displayPath(frame.file)}${frame.position}`;
 }
 
-function isUsersFile(file: string): boolean {
-  if (file.includes(`${sep}node_modules${sep}`)) return false;
-  return !file.startsWith(labrys) || !ownFolders.test(withSlashes(file.slice(labrys.length)));
+/** Whether this is an error whose stack has no frame in Labrys, such as one from a timer of a library, or from a socket. */
+export const isFromOutside = (error: unknown): boolean =>
+  error instanceof Error && !framesOf(error).some(({ file }) => isOwnFile(file));
+
+function framesOf(error: unknown): readonly { readonly file: string; readonly position: string }[] {
+  const stack = error instanceof Error ? (error.stack ?? '') : '';
+  return [...stack.matchAll(FRAME)].map(([, where = '', position = '']) => ({
+    file: where.startsWith('file:') ? fileURLToPath(where) : where,
+    position,
+  }));
 }
+
+const isOwnFile = (file: string): boolean =>
+  file.startsWith(labrys) && ownFolders.test(withSlashes(file.slice(labrys.length)));
 
 /** A path relative to the current folder, if it is below it. */
 export function displayPath(file: string): string {

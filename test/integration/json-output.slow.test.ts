@@ -88,7 +88,7 @@ const failures: readonly (readonly [
   [
     'a connection whose error nothing handles',
     70,
-    /nothing handled the error of a connection/,
+    /nothing handled an error of a library or a connection/,
     () =>
       inChild(
         'test',
