@@ -15,12 +15,13 @@ interface World {
   readonly answers?: (server: string, key: Key | undefined, seconds: number) => boolean;
   /** If given, each client sends everything to the first of the nodes that led when it was opened. */
   readonly leaders?: (seconds: number) => readonly string[];
-  readonly final?: AnyWorkload['final'];
+  readonly limits?: System['limits'];
+  readonly workload?: Partial<AnyWorkload>;
   readonly clients?: number;
 }
 
 /** Run the workload on x0, x1 and x2. Returns the final reads that succeeded, as `key at server`, and what remains open. */
-async function ending({ answers = () => true, leaders, final = anyRegisters.final, clients = 3 }: World) {
+async function ending({ answers = () => true, leaders, limits, workload, clients = 3 }: World) {
   const time = virtualTime();
   const seconds = (): number => time.now() / 1e9;
   const plan = createPlan({
@@ -39,9 +40,11 @@ async function ending({ answers = () => true, leaders, final = anyRegisters.fina
   const world = registerCluster(time, plan.nodes, 1);
   const recorder = memoryRecorder(time);
   const read = new Set<string>();
+  const written = new Set<Key | undefined>();
   let isFinal = false;
   const system: System = {
     ...world.system,
+    limits,
     leaders:
       leaders &&
       (async ([node]) => (node && leaders(seconds()).includes(node.name) ? [{ node: node.name }] : [])),
@@ -50,7 +53,10 @@ async function ending({ answers = () => true, leaders, final = anyRegisters.fina
         const server = nodes.find(({ name }) => name === leaders?.(seconds())[0]) ?? node;
         server.address('store');
         return {
-          write: () => time.sleep(1),
+          async write({ key }) {
+            if (isFinal) written.add(key);
+            await time.sleep(1);
+          },
           async read({ key }) {
             await time.sleep(1);
             if (!answers(server.name, key, seconds())) throw new NotApplied('not here');
@@ -66,19 +72,28 @@ async function ending({ answers = () => true, leaders, final = anyRegisters.fina
       plan: { ...plan, clients },
       system,
       settings: { options: {}, bug: undefined, runtime: 'sim' },
-      workload: { ...anyRegisters, final: (...given) => ((isFinal = true), final?.(...given) ?? []) },
+      workload: { ...anyRegisters, ...workload },
       traits: traitsOf('sim', {}),
       faults: [],
       cluster: world.cluster,
       time,
-      recorder,
+      recorder: {
+        ...recorder,
+        mark: (...mark) => ((isFinal ||= mark[1] === 'final'), recorder.mark(...mark)),
+      },
       log: () => {},
       signal: new AbortController().signal,
     }),
   );
   expect(summary.failure).toBeUndefined();
-  const open = readJsonl(recorder.text()).marks.filter(({ what }) => what === 'end state');
-  return { read: [...read].toSorted(), open: open.map(({ details }) => details?.['reason']), ...summary };
+  const { marks } = readJsonl(recorder.text());
+  return {
+    read: [...read].toSorted(),
+    written: [...written].map(String).toSorted(),
+    open: marks.flatMap(({ what, details }) => (what === 'end state' ? details?.['reason'] : [])),
+    violations: marks.flatMap(({ name, what }) => (name === 'violation' ? what : [])),
+    ...summary,
+  };
 }
 
 const allAt = (server: string): string[] => ['x0', 'x1', 'x2'].map((key) => `${key} at ${server}`);
@@ -100,11 +115,23 @@ test('a final read is repeated until a slow system answers, and given up if it n
 });
 
 test('keys that the final phase leaves out are read like the others', async () => {
-  expect(keysOf((await ending({ final: () => [{ f: 'read', key: 'x1', value: undefined }] })).read)).toEqual([
-    'x0',
-    'x1',
-    'x2',
-  ]);
+  const { read } = await ending({ workload: { final: () => [{ f: 'read', key: 'x1', value: undefined }] } });
+  expect(keysOf(read)).toEqual(['x0', 'x1', 'x2']);
+});
+
+test('a workload without final operations has its reads repeated at every node', async () => {
+  const { read, written } = await ending({ workload: { final: undefined } });
+  expect(read).toEqual(['n1', 'n2', 'n3'].flatMap(allAt).toSorted());
+  expect(written).toEqual([]);
+});
+
+test('if such a workload has no reads, it goes on until it has used each key', async () => {
+  const main: AnyWorkload['main'] = (_, random) => ({
+    next: () => ({ f: 'write', key: `x${random.below(3)}`, value: 1 }),
+  });
+  const { written, seconds } = await ending({ workload: { main, final: undefined } });
+  expect(written).toEqual(['x0', 'x1', 'x2']);
+  expect(seconds).toBeLessThan(3);
 });
 
 test('the final reads wait until a former leader has stepped down, and reach its successor', async () => {
@@ -120,6 +147,29 @@ test('two leaders in the end leave the result open, unless the system has had se
   const sharded = await ending({ leaders: () => ['n1', 'n2'] });
   expect(sharded.open).toEqual([]);
   expect(sharded.seconds).toBeLessThan(3);
+});
+
+test('a system with several leaders must not end with more of them, unless its limits allow that', async () => {
+  const leaders = (seconds: number): string[] => (seconds < 1 ? ['n1', 'n2'] : ['n1', 'n2', 'n3']);
+  expect((await ending({ leaders })).open).toEqual([
+    expect.stringMatching(/^n1, n2 and n3 still lead .* `limits: { leaders: 'any' }`$/),
+  ]);
+  expect(await ending({ leaders, limits: { leaders: 'any' } })).toMatchObject({ open: [], violations: [] });
+});
+
+test('more leaders than the system’s own limit are a violation, also from the start', async () => {
+  expect((await ending({ leaders: () => ['n1', 'n2'], limits: { leaders: 1 } })).violations).toEqual([
+    'n1 and n2 still lead at the same time after 30 s without a fault, and the system’s limit is 1',
+  ]);
+});
+
+test('a new one of several leaders is asked for every key, and need not have them all', async () => {
+  const { read, open } = await ending({
+    leaders: (seconds) => (seconds < 1 ? ['n1', 'n2'] : ['n3', 'n2']),
+    answers: (server, key) => server !== 'n3' || key !== 'x0',
+  });
+  expect(read).toEqual([...allAt('n1'), 'x1 at n3', 'x2 at n3'].toSorted());
+  expect(open).toEqual([]);
 });
 
 test('a new leader must answer for each key, unless leaders never answer reads', async () => {

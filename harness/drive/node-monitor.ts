@@ -60,9 +60,9 @@ export class NodeMonitor {
     this.#request = request;
   }
 
-  /** Whether the system has several leaders by design, such as one for each shard. */
-  get beganWithSeveralLeaders(): boolean {
-    return [...this.#ledAtFirst.values()].filter(Boolean).length > 1;
+  /** The nodes that led at the start. There are several if the system has one for each shard, for example. */
+  get firstLeaders(): readonly string[] {
+    return [...this.#ledAtFirst].flatMap(([node, leads]) => (leads ? node : []));
   }
 
   get hasLeaderChanged(): boolean {
@@ -88,6 +88,8 @@ export class NodeMonitor {
       else this.#leaders.delete(node);
       this.#onRoleTaken(node, role, term);
     });
+    // The present roles have been reported. A node without one may report its first when it takes over.
+    if (unwatch) for (const { name } of cluster.nodes) this.#noteFirstRole(name, false);
     try {
       let checkedAt = time.now();
       while (!signal.aborted) {

@@ -260,14 +260,13 @@ export class Run {
         if (phase.name === 'final' && (await this.#hasLostNode())) return undefined;
         // The main generator goes on during the recovery, and the final one must know all that it has done.
         if (phase.name === 'final' && !signal.aborted) await this.#recover(main);
-        if (phase.name === 'final' && !signal.aborted) await this.#final.untilOneLeader();
+        if (phase.name === 'final' && !signal.aborted) await this.#final.untilLeadersStepDown();
         if (signal.aborted) return undefined;
         const random = this.#random.fork(`source ${phase.name}`);
-        const { options } = plan.workload;
         const source =
           phase.name === 'main'
-            ? workload.main(options, random)
-            : workload.final?.(options, random, mainSource);
+            ? workload.main(plan.workload.options, random)
+            : this.#final.source(random, mainSource);
         if (source === undefined) continue;
         this.#stage = phase.name;
         recorder.mark('phase', phase.name);

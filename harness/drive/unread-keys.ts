@@ -121,7 +121,7 @@ export class UnreadKeys {
 }
 
 /** A read like the given one, for this key alone. Then a key that fails does not take others with it. */
-function readOf(key: Key | undefined, { f, key: own, value }: Read): Read {
+export function readOf(key: Key | undefined, { f, key: own, value }: Read): Read {
   const [step] = keyedSteps(own, value) ?? [];
   return step === undefined ? { f, key, value } : { f, value: [[step[0], key, step[2]]] };
 }

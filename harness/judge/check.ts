@@ -44,16 +44,20 @@ export async function check(
     memoryBytes,
     defersMap,
     nodes,
-    healedAt: healedAt(marks),
+    healedAt: healedAt(marks, workload),
     faults: disturbancesIn(marks),
   };
   return checkedOf(await selected.check(history, context), history, marks);
 }
 
-/** The final phase begins when all faults are healed. A history without phases says nothing about it. */
-function healedAt(marks: readonly Mark[]): number {
+/**
+ * The final phase begins when all faults are healed. A history without phases says nothing about it. The final reads of a workload
+ * without `final` do not wait until the nodes have converged, so checkers must not take them for the last word.
+ */
+function healedAt(marks: readonly Mark[], { final }: AnyWorkload): number {
   const phases = marksNamed(marks, 'phase');
-  return phases.length === 0 ? -Infinity : (phases.find(({ what }) => what === 'final')?.time ?? Infinity);
+  if (phases.length === 0) return -Infinity;
+  return (final && phases.find(({ what }) => what === 'final')?.time) ?? Infinity;
 }
 
 /** The harness notices a crash within this time, in ns. */

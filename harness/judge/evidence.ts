@@ -58,7 +58,7 @@ export function findingsOf(
           ),
         ]
       : []),
-    ...(requires.mayForget ? [] : finalFindings(survey).map(basic)),
+    ...(requires.mayForget ? [] : [...finalFindings(survey).map(basic), ...leftOutFindings(survey)]),
     ...(plan.faults.length > 0 ? faultFindings(plan, survey) : []),
     ...survey.sometimes.map(({ what, seen, reason, hint }) => ({
       what,
@@ -169,6 +169,24 @@ function finalFindings({ endState, phases }: Survey): Finding[] {
       seen: `${count(keys - unanswered.length)} of ${count(keys || written)}`,
       enough: false,
       shortfall: `${reason}, so lost data would not be seen.${commonestError(error)}`,
+      reason,
+    },
+  ];
+}
+
+/** The final phase of a user's workload may leave out keys that Labrys does not know how to read. */
+function leftOutFindings({ endState, storesNothing }: Survey): Finding[] {
+  // A final phase without any operation has its own finding.
+  if (!endState?.leftOut || endState.keys === 0 || storesNothing !== undefined) return [];
+  const { leftOut, written } = endState;
+  const reason = `${count(leftOut)} of the ${plural(written, 'written key')} ${leftOut === 1 ? 'was' : 'were'} not read in the end`;
+  return [
+    {
+      what: 'written keys that were read in the end',
+      required: 'all',
+      seen: `${count(written - leftOut)} of ${count(written)}`,
+      enough: false,
+      shortfall: `${reason}, so lost data would not be seen. Read each key in the workload’s \`final\`, or all of them with an operation that has no key.`,
       reason,
     },
   ];

@@ -155,6 +155,16 @@ table('the end of a run', [
     'undecided: keys that answered in the end',
   ],
   [
+    'a written key was left out',
+    { marks: phases('main', 'final', 'end'), more: finalReads('ok').slice(0, 1) },
+    'undecided: written keys that were read in the end',
+  ],
+  [
+    'a written key was left out, with basic evidence',
+    { marks: phases('main', 'final', 'end'), more: finalReads('ok').slice(0, 1), requires: BASIC },
+    'pass: written keys that were read in the end',
+  ],
+  [
     'the final phase invoked nothing',
     { marks: phases('main', 'final', 'end') },
     'undecided: keys that answered in the end',

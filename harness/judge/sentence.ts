@@ -54,7 +54,7 @@ export function summarize(input: SummaryInput): Summary {
     case 'pass':
       if (input.swarm) return stating(`${swarmSentences(input.swarm)}${crashSentences(input)}`);
       return stating(
-        `${passSentence(input)}${sessionSentence(input)}${untestedSentence(input)}${endStateSentence(input)}${rateSentence(input)}${skippedSentence(input)}${crashSentences(input)}${missingSentence(input)}`,
+        `${passSentence(input)}${sessionSentence(input)}${untestedSentence(input)}${rateSentence(input)}${skippedSentence(input)}${crashSentences(input)}${missingSentence(input)}`,
         NO_PROOF,
       );
   }
@@ -151,16 +151,6 @@ function sessionSentence({ survey: { metrics } }: SummaryInput): string {
 
 const untestedSentence = ({ survey: { storesNothing } }: SummaryInput): string =>
   storesNothing === undefined ? '' : ` ${storesNothing}, so replication and durability were not tested.`;
-
-/** The final phase of a user's workload may leave keys out. */
-function endStateSentence({ survey: { endState, storesNothing, phases } }: SummaryInput): string {
-  if (!endState?.leftOut || storesNothing !== undefined || phases.length === 0) return '';
-  const what =
-    endState.keys === 0
-      ? 'The workload reads nothing in the end'
-      : `The workload’s final phase does not read ${count(endState.leftOut)} of the ${plural(endState.written, 'key')} that it wrote`;
-  return ` ${what}, so lost data may not have been seen.`;
-}
 
 /** A pass mentions a load of less than this share of the requested rate. */
 const LOW_RATE = 0.5;

@@ -65,11 +65,12 @@ test.each<readonly [Given, object]>([
   expect(planOf(given).requires).toEqual({ okOperations: 10, faultsConfirmed: true, limits: {}, ...changed });
 });
 
-test('a workload with final operations gets a final phase without faults, which is longer by the time that it waits', () => {
+test('a workload that stores something gets a final phase without faults, which is longer by the time that it waits', () => {
   const phasesOf = (given: Given) =>
     planOf(given).phases.map(({ name, seconds, faultsAllowed }) => `${name} ${seconds} ${faultsAllowed}`);
   const final = (): [] => [];
-  expect(phasesOf({ hasFaults: false })).toEqual(['main 20 false']);
+  expect(phasesOf({ hasFaults: false })).toEqual(['main 20 false', 'final 20 false']);
+  expect(phasesOf({ workload: { storesNothing: 'An echo needs no data' } })).toEqual(['main 20 true']);
   expect(phasesOf({ workload: { final } })).toEqual(['main 20 true', 'final 20 false']);
   expect(phasesOf({ workload: { final, finalWaitMs: () => 7000 } })).toEqual([
     'main 20 true',

@@ -6,6 +6,7 @@ import type { Capability } from '../runtime.ts';
 import { versionOf } from '../support/version.ts';
 import { intolerancesOf, maxElectionMs, type Limits, type System } from '../system.ts';
 import type { RuntimeTraits } from '../traits.ts';
+import { hasFinalPhase } from '../workload.ts';
 import { reproduceCommand } from './command-line.ts';
 import { commitsOf } from './commit.ts';
 import { createPlan } from './create-plan.ts';
@@ -117,7 +118,7 @@ function describeWorkload(
   { workload, specifier, inSystem, options }: SelectedWorkload,
   loadMs: number,
 ): PlanRequest['workload'] {
-  const finalWaitMs = workload.final && (workload.finalWaitMs?.(options, loadMs) ?? 0);
+  const finalWaitMs = hasFinalPhase(workload) ? (workload.finalWaitMs?.(options, loadMs) ?? 0) : undefined;
   return { name: workload.name, specifier, inSystem, options, finalWaitMs };
 }
 

@@ -83,6 +83,7 @@ export const Limits = recordOf<system.Limits>({
   silence: limit,
   slowdown: limit,
   growth: limit,
+  leaders: limit,
 });
 
 /**

@@ -1,0 +1,75 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { Key, Operations } from 'knossos-js';
+import { usedKeys, writtenKeys } from '../record/used-keys.ts';
+import type { Invocation, Observation, OperationGenerator } from '../workload.ts';
+import { readOf } from './unread-keys.ts';
+
+/** Reads of one key can differ in their input, such as the paths of one disk. This many of them are repeated. */
+const MAX_READS_PER_KEY = 20;
+/** A workload without reads goes on for at most this many operations for each key. */
+const MAX_OPERATIONS_PER_KEY = 20;
+
+/**
+ * The final operations of a workload that defines none.
+ *
+ * The reads of the main phase are repeated at every node. If there were none, the main phase goes on until an operation has succeeded
+ * on each key that it has written, because only the workload knows which of its writes may be repeated.
+ */
+export class DefaultFinal {
+  readonly #readNames: readonly string[];
+  readonly #reads = new Map<Key | undefined, Invocation<Operations>[]>();
+  readonly #written = new Set<Key | undefined>();
+
+  /** @param readNames see {@link Workload.reads}. */
+  constructor(readNames: readonly string[]) {
+    this.#readNames = readNames;
+  }
+
+  /** Note an operation of the main phase. */
+  invoked({ f, key, value }: Observation<Operations>): void {
+    const written = this.#readNames.includes(String(f)) ? [] : writtenKeys(key, value);
+    for (const one of written) this.#written.add(one);
+    if (written.length > 0) return;
+    for (const used of usedKeys(key, value)) {
+      const read = readOf(used, { f: String(f), key, value });
+      const known = this.#reads.get(used) ?? [];
+      this.#reads.set(used, known);
+      if (known.length < MAX_READS_PER_KEY && !known.some((one) => isDeepStrictEqual(one, read)))
+        known.push(read);
+    }
+  }
+
+  /** @param main the generator of the main phase. */
+  source(main: OperationGenerator<Operations>): OperationGenerator<Operations> {
+    const reads = [...this.#reads.values()].flat();
+    return reads.length > 0 ? atEachNode(reads) : untilEachKeyIsUsed(main, this.#written);
+  }
+}
+
+/** The processes of each node divide these reads among themselves. */
+function atEachNode(reads: readonly Invocation<Operations>[]): OperationGenerator<Operations> {
+  const counts = new Map<string, number>();
+  return {
+    next({ node }) {
+      const count = counts.get(node) ?? 0;
+      counts.set(node, count + 1);
+      return reads[count] ?? 'done';
+    },
+  };
+}
+
+function untilEachKeyIsUsed(
+  main: OperationGenerator<Operations>,
+  keys: ReadonlySet<Key | undefined>,
+): OperationGenerator<Operations> {
+  const unused = new Set(keys);
+  let operationsLeft = MAX_OPERATIONS_PER_KEY * keys.size;
+  return {
+    next: (turn) => (unused.size === 0 || operationsLeft <= 0 ? 'done' : main.next(turn)),
+    observe(event) {
+      main.observe?.(event);
+      if (event.type === 'invoke') operationsLeft--;
+      if (event.type === 'ok') for (const key of usedKeys(event.key, event.value)) unused.delete(key);
+    },
+  };
+}
