@@ -2,7 +2,8 @@ import { bank, type History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Workload } from '../harness/workload.ts';
 import { writesWereKept, type Values } from './shared/kept-writes.ts';
-import { numberFrom, wholeNumber } from './shared/options.ts';
+import { CATCH_UP_MS, lastWriteWasSeen, withLastWrite, type LastWrite } from './shared/last-write.ts';
+import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
 
 /** Initial balance of every account. Systems must use it for accounts without any transfer. */
 export const INITIAL_BALANCE = 20;
@@ -20,6 +21,8 @@ export interface BankOptions {
   readonly accounts: number;
   /** The share of operations that read. */
   readonly read: number;
+  /** The time in the end within which a transfer must reach every node, in ms. */
+  readonly within: number;
 }
 
 const KEY = 'bank';
@@ -34,23 +37,22 @@ const singleBank = (number: number): string => `single${number}`;
 const workload: Workload<BankOps, BankOptions> = {
   name: 'bank',
   about: 'transfers money between accounts and reads all balances; the total must stay constant',
-  defaults: { accounts: 6, read: 0.5 },
+  defaults: { accounts: 6, read: 0.5, within: CATCH_UP_MS },
   reads: ['read'],
   allowedValues: {
     accounts: wholeNumber(2, 1000),
     read: numberFrom({ above: 0, below: 1 }),
+    within: milliseconds(),
   },
   main: transfers,
-  *final({ accounts }) {
-    for (let i = 0; i < READS; i++) yield { f: 'read', key: KEY, value: accounts };
-    for (let i = 0; i < 3 * SINGLE_BANKS; i++)
-      yield { f: 'read', key: singleBank(Math.floor(i / 3)), value: accounts };
-  },
+  final: ({ accounts, within }) => withLastWrite(readAll(accounts), lastTransfer(accounts), within),
+  finalWaitMs: ({ within }) => within,
   checkers: ({ accounts }) => [
     bank({ total: accounts * INITIAL_BALANCE, accounts: Array.from({ length: accounts }, (_, i) => i) }),
   ],
-  sometimes: (_, size) => ({
+  sometimes: ({ accounts, within }, size) => ({
     ...writesWereKept(size, TRANSFERS),
+    ...lastWriteWasSeen(lastTransfer(accounts), within),
     'a transfer succeeded': (history) => hasTransfer(history, true),
     'a transfer was refused': (history) => hasTransfer(history, false),
   }),
@@ -60,9 +62,24 @@ export default workload;
 
 const TRANSFERS: Values<BankOps> = {
   written: ({ f, key }) => (f === 'transfer' && key !== KEY ? [key] : []),
-  seen: ({ f, key, output }) =>
-    f === 'read' && output?.some((balance) => balance !== INITIAL_BALANCE) ? [key] : [],
+  seen: ({ f, key, output }) => (f === 'read' && showsTransfer(output) ? [key] : []),
 };
+
+function showsTransfer(balances: unknown): boolean {
+  return Array.isArray(balances) && balances.some((balance) => balance !== INITIAL_BALANCE);
+}
+
+const lastTransfer = (accounts: number): LastWrite<BankOps> => ({
+  write: (key) => ({ f: 'transfer', key, value: [0, 1, 1] }),
+  read: (key) => ({ f: 'read', key, value: accounts }),
+  isShownBy: showsTransfer,
+});
+
+function* readAll(accounts: number): Iterable<Invocation<BankOps>> {
+  for (let i = 0; i < READS; i++) yield { f: 'read', key: KEY, value: accounts };
+  for (let i = 0; i < 3 * SINGLE_BANKS; i++)
+    yield { f: 'read', key: singleBank(Math.floor(i / 3)), value: accounts };
+}
 
 function* transfers({ accounts, read }: BankOptions, random: Random): Iterable<Invocation<BankOps>> {
   for (let i = 1; ; i++) {

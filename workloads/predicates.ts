@@ -2,8 +2,9 @@ import { checkersOf, LEVEL_MODELS, predicates, type Checker, type History } from
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Observation, OperationGenerator, Workload } from '../harness/workload.ts';
 import { spread } from './shared/final-reads.ts';
-import { withHint, writesWereKept, type Values } from './shared/kept-writes.ts';
-import { numberFrom, wholeNumber } from './shared/options.ts';
+import { ignoreRealTime, withHint, writesWereKept, type Values } from './shared/kept-writes.ts';
+import { CATCH_UP_MS, lastWriteWasSeen, withLastWrite, type LastWrite } from './shared/last-write.ts';
+import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
 import { keyName } from './shared/rotating-keys.ts';
 
 /**
@@ -31,6 +32,8 @@ export interface PredicateOptions {
   readonly perKey: number;
   /** The share of transactions that update, delete or read a row. With 0, clients need only `insert` and `rp`. */
   readonly updates: number;
+  /** Unless the model respects real time: the time in the end within which a write must reach every node, in ms. */
+  readonly within: number;
 }
 
 /** Few remainders, so that concurrent transactions often insert what the other one selects. */
@@ -45,28 +48,27 @@ const STEPS_HINT = 'If the client has only the steps insert and rp, add --with u
 const workload: Workload<PredicateOps, PredicateOptions> = {
   name: 'predicates',
   about: 'transactions select rows by a predicate, and insert, update and delete; no phantoms may occur',
-  defaults: { perKey: 20, updates: 0.3 },
+  defaults: { perKey: 20, updates: 0.3, within: CATCH_UP_MS },
   reads: [],
   returnsObjects: true,
   allowedValues: {
     perKey: wholeNumber(2, 1000),
     updates: numberFrom({ below: 1 }),
+    within: milliseconds(),
   },
   main: (options, random) => new RowTransactions(options, random),
-  *final(options, _, main) {
-    const tables = main instanceof RowTransactions ? main.tables : FINAL_TABLES;
-    const sample = spread(tables, FINAL_TABLES);
-    for (const table of sample) yield { f: 'txn', key: keyName(table), value: finalSteps(table, options) };
-    for (const table of sample)
-      yield { f: 'txn', key: keyName(table), value: finalInserts(tables * options.perKey + table + 1) };
+  final(options, _, main, models) {
+    const final = finalTransactions(main instanceof RowTransactions ? main.tables : FINAL_TABLES, options);
+    return models && ignoreRealTime(models) ? withLastWrite(final, LAST_WRITE, options.within) : final;
   },
+  finalWaitMs: ({ within }) => within,
   models: { refutes: LEVEL_MODELS, usual: ['serializable'] },
   checkers: ({ updates }, models) =>
     checkersOf(models, {
       ofLevel: (level) => (updates > 0 ? withStepsHint(predicates({ level })) : predicates({ level })),
     }),
-  sometimes: ({ updates }, size) => ({
-    'a select returned a row': hasStep(([f, , found]) => f === 'rp' && Object.keys(found ?? {}).length > 0),
+  sometimes: ({ updates, within }, size, models) => ({
+    'a select returned a row': hasStep(hasFoundRow),
     ...(updates > 0 && {
       'a row was updated or deleted': withHint(
         STEPS_HINT,
@@ -74,6 +76,7 @@ const workload: Workload<PredicateOps, PredicateOptions> = {
       ),
     }),
     ...writesWereKept(size, VALUES),
+    ...(ignoreRealTime(models) && lastWriteWasSeen(LAST_WRITE, within)),
   }),
 };
 
@@ -97,6 +100,23 @@ const SELECT_ALL = Array.from({ length: DIVISOR }, (_, remainder) => select(rema
 
 /** The row that the transaction with this number inserts, if it inserts one. Transactions are counted from 1. */
 const rowName = (transaction: number): string => `r${transaction}`;
+
+const LAST_WRITE: LastWrite<PredicateOps> = {
+  write: (key, value) => ({ f: 'txn', key, value: [['insert', rowName(value), value]] }),
+  read: (key) => ({ f: 'txn', key, value: SELECT_ALL }),
+  isShownBy: (steps) => (steps as readonly PredicateStep[]).some(hasFoundRow),
+};
+
+function hasFoundRow([f, , found]: PredicateStep): boolean {
+  return f === 'rp' && Object.keys(found ?? {}).length > 0;
+}
+
+function* finalTransactions(tables: number, options: PredicateOptions): Iterable<Invocation<PredicateOps>> {
+  const sample = spread(tables, FINAL_TABLES);
+  for (const table of sample) yield { f: 'txn', key: keyName(table), value: finalSteps(table, options) };
+  for (const table of sample)
+    yield { f: 'txn', key: keyName(table), value: finalInserts(tables * options.perKey + table + 1) };
+}
 
 /**
  * The first transaction of the final phase on a table selects all rows and reads them by name, twice. Every level allows a select to miss a row that is

@@ -1,6 +1,7 @@
 import type { Operations } from 'knossos-js';
 import type { Random } from '../random.ts';
 import type { Phase } from '../record/plan.ts';
+import { modelsOf } from '../record/plan-models.ts';
 import type { Node } from '../runtime.ts';
 import { hasFinalPhase, type Invocation, type OperationGenerator, type Source } from '../workload.ts';
 import { DefaultFinal } from './default-final.ts';
@@ -85,7 +86,8 @@ export class FinalPhase {
   /** The operations of step 2. `main` is the workload's generator of the main phase. */
   source(random: Random, main?: OperationGenerator<Operations>): Source<Operations> | undefined {
     const { workload, plan } = this.#request;
-    return workload.final?.(plan.workload.options, random, main) ?? (main && this.#default?.source(main));
+    const own = workload.final?.(plan.workload.options, random, main, modelsOf(plan, workload));
+    return own ?? (main && this.#default?.source(main));
   }
 
   /** Step 1. All faults are healed, and all nodes are ready. */
@@ -105,7 +107,9 @@ export class FinalPhase {
       if (time.now() - since >= seconds * 1e9) {
         const what = `${names} still lead at the same time after ${seconds} s without a fault`;
         if (limit === undefined || isOverloaded(time))
-          return this.#giveUp(`${what}, so it is not known whose data will remain${most > 1 ? `. ${SHARDS_HINT}` : ''}`);
+          return this.#giveUp(
+            `${what}, so it is not known whose data will remain${most > 1 ? `. ${SHARDS_HINT}` : ''}`,
+          );
         const details = { check: 'limits of the system', kind: 'leaders in the end' };
         return void recorder.mark('violation', `${what}, and the system’s limit is ${limit}`, { details });
       }

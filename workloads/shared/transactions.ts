@@ -11,9 +11,10 @@ import {
 import type { Random } from '../../harness/random.ts';
 import type { OperationGenerator, Source, Turn, Workload } from '../../harness/workload.ts';
 import { ignoreRealTime, writesWereKept, type Values } from './kept-writes.ts';
+import { CATCH_UP_MS, lastWriteWasSeen, withLastWrite, type LastWrite } from './last-write.ts';
 import { RotatingKeys, keyName, type RotatingKeysOptions } from './rotating-keys.ts';
 import { needMovingSessions, sessionsMoved } from './session-evidence.ts';
-import { numberFrom, wholeNumber } from './options.ts';
+import { milliseconds, numberFrom, wholeNumber } from './options.ts';
 
 /**
  * Transactions with a few steps each: `[write, key, value]`, and `["r", key, null]`, which returns the value
@@ -30,6 +31,8 @@ export interface TransactionOptions extends RotatingKeysOptions {
   readonly read: number;
   /** Whether each key must also be linearizable, at a level that does not respect real time. */
   readonly linearizableKeys: boolean;
+  /** Unless the model respects real time: the time in the end within which a write must reach every node, in ms. */
+  readonly within: number;
 }
 
 /** The kind of write, and its checker. */
@@ -48,6 +51,11 @@ const KEYS_PER_READ = 4;
 
 export function transactions(kind: TransactionKind): Workload<TransactionOps, TransactionOptions> {
   const { name, about, write } = kind;
+  const lastWrite: LastWrite<TransactionOps> = {
+    write: (key, value) => ({ f: 'txn', value: [[write, key, value]] }),
+    read: (key) => ({ f: 'txn', value: [['r', key, null]] }),
+    isShownBy: (steps) => valuesIn((steps as readonly MicroOperation[])[0]?.[2]).length > 0,
+  };
   return {
     name,
     about,
@@ -58,6 +66,7 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
       steps: 4,
       read: 0.5,
       linearizableKeys: false,
+      within: CATCH_UP_MS,
     },
     variations: { keys: [2, 6, 20], perKey: [30, 60], steps: [2, 4], read: [0.3, 0.5] },
     reads: [],
@@ -67,10 +76,14 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
       perKey: wholeNumber(1, 1e9),
       steps: wholeNumber(1, 100),
       read: numberFrom(),
+      within: milliseconds(),
     },
     main: (options, random) => new Transactions(write, options, random),
-    final: ({ keys }, _, main) =>
-      finalReads(keys, main instanceof Transactions ? main.keys.created : undefined),
+    final({ keys, within }, _, main, models) {
+      const reads = finalReads(keys, main instanceof Transactions ? main.keys.created : undefined);
+      return models && ignoreRealTime(models) ? withLastWrite(reads, lastWrite, within) : reads;
+    },
+    finalWaitMs: ({ within }) => within,
     models: { refutes: ['linearizable', ...SESSION_MODELS, ...LEVEL_MODELS], usual: ['strict-serializable'] },
     sessions: (_, models) => (needMovingSessions(models) ? 'move' : undefined),
     checkers: (options, models) =>
@@ -82,9 +95,10 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
             options.linearizableKeys ? linearizableKeys({ level }) : levelChecker(kind, level),
         },
       ),
-    sometimes: ({ read, steps }, size, models) => ({
+    sometimes: ({ read, steps, within }, size, models) => ({
       ...(needMovingSessions(models) && sessionsMoved(size)),
       ...(read > 0 && read < 1 && ignoreRealTime(models) && writesWereKept(size, VALUES)),
+      ...(ignoreRealTime(models) && lastWriteWasSeen(lastWrite, within)),
       ...(read > 0 && read < 1 && { 'a transaction read a value written by another': readFromAnother }),
       ...(steps > 1 && { 'a transaction of several keys succeeded': usedSeveralKeys }),
       ...(size.clients > 1 && { 'transactions overlapped': overlapped }),

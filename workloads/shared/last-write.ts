@@ -1,0 +1,136 @@
+/**
+ * Models that ignore real time allow a replica that has stopped replicating for good, because its old state is consistent in itself. A pass
+ * must not rest on the answers of such a node. So the final phase ends with one more write, which every node that answers must return.
+ */
+import type { History, Operations } from 'knossos-js';
+import type { Invocation, OperationGenerator, Source, Turn } from '../../harness/workload.ts';
+import { MAX_TRIES } from './final-reads.ts';
+import { withHint, type Evidence } from './kept-writes.ts';
+import { keyName } from './rotating-keys.ts';
+
+/** How a workload makes the last write, and reads it. */
+export interface LastWrite<Ops extends Operations> {
+  /** No other operation uses this key or this value. */
+  write(key: string, value: number): Invocation<Ops>;
+  read(key: string): Invocation<Ops>;
+  /** Whether the output of that read shows the write. */
+  isShownBy(output: unknown): boolean;
+}
+
+/** The default of the option `within` of such workloads, in ms. */
+export const CATCH_UP_MS = 15_000;
+
+/** The key and value of each attempt. A write that has failed is not repeated, since checkers need unique values. */
+const NUMBERS = Array.from({ length: MAX_TRIES }, (_, attempt) => 1e9 + attempt);
+/** The least time between two reads at one node, in ns. It doubles. */
+const RETRY_NS = 100e6;
+
+/** The operations of `final`, and then the last write, which each node reads until it returns it, for up to `withinMs`. */
+export function withLastWrite<Ops extends Operations>(
+  final: Source<Ops>,
+  lastWrite: LastWrite<Ops>,
+  withinMs: number,
+): OperationGenerator<Ops> {
+  const first = Symbol.iterator in final ? inTurn(final) : final;
+  const last = new LastOperations(lastWrite, withinMs * 1e6);
+  const generators = new Map<number, OperationGenerator<Ops>>();
+  return {
+    next(turn) {
+      const next = first.next(turn);
+      generators.set(turn.process, next === 'done' ? last : first);
+      return next === 'done' ? last.next(turn) : next;
+    },
+    observe: (event) => generators.get(event.process)?.observe?.(event),
+  };
+}
+
+/** For {@link Workload.sometimes}: no read still lacked the last write after `withinMs`. */
+export function lastWriteWasSeen<Ops extends Operations>(
+  lastWrite: LastWrite<Ops>,
+  withinMs: number,
+): Evidence<Ops> {
+  const textOf = ({ f, key, value }: { f: unknown; key?: unknown; value?: unknown }): string =>
+    JSON.stringify([f, key, value]);
+  const writes = new Set(NUMBERS.map((number) => textOf(lastWrite.write(keyName(number), number))));
+  const reads = new Set(NUMBERS.map((number) => textOf(lastWrite.read(keyName(number)))));
+  const wasSeen = (history: History<Ops>): boolean => {
+    let missedAt = -Infinity;
+    for (let id = history.length - 1; id >= 0; id--) {
+      const { f, key, input, output, outcome, callTime, returnTime } = history.operation(id);
+      if (outcome !== 'ok') continue;
+      const text = textOf({ f, key, value: input });
+      if (writes.has(text)) return missedAt < returnTime + withinMs * 1e6;
+      if (reads.has(text) && !lastWrite.isShownBy(output)) missedAt = Math.max(missedAt, callTime);
+    }
+    return true;
+  };
+  return {
+    'the last write reached every node that answers': withHint(
+      `A node still lacked it after ${withinMs} ms. Has that node stopped replicating? If it is only slow, try --with within=${4 * withinMs || CATCH_UP_MS}.`,
+      wasSeen,
+    ),
+  };
+}
+
+function inTurn<Ops extends Operations>(operations: Iterable<Invocation<Ops>>): OperationGenerator<Ops> {
+  const iterator = operations[Symbol.iterator]();
+  return { next: () => (iterator.next().value as Invocation<Ops> | undefined) ?? 'done' };
+}
+
+/** The reads of the last write at one node. Times are in ns. */
+interface Reader {
+  /** When the next read is due. It is `Infinity` while one is under way. */
+  due: number;
+  calledAt: number;
+  failures: number;
+  isDone: boolean;
+}
+
+class LastOperations<Ops extends Operations> implements OperationGenerator<Ops> {
+  readonly #lastWrite: LastWrite<Ops>;
+  readonly #withinNs: number;
+  readonly #readers = new Map<string, Reader>();
+  readonly #underWay = new Map<number, Reader>();
+  #attempts = 0;
+  #write: 'due' | 'under way' | 'acknowledged' = 'due';
+  /** When the first read was invoked, in ns. */
+  #began: number | undefined;
+
+  constructor(lastWrite: LastWrite<Ops>, withinNs: number) {
+    this.#lastWrite = lastWrite;
+    this.#withinNs = withinNs;
+  }
+
+  next({ process, node, time }: Turn): Invocation<Ops> | 'wait' | 'done' {
+    if (this.#write === 'under way') return 'wait';
+    if (this.#write === 'due') {
+      const number = NUMBERS[this.#attempts];
+      if (number === undefined) return 'done';
+      this.#write = 'under way';
+      return this.#lastWrite.write(keyName(number), number);
+    }
+    this.#began ??= time;
+    const reader = this.#readers.get(node) ?? { due: 0, calledAt: 0, failures: 0, isDone: false };
+    this.#readers.set(node, reader);
+    if (reader.isDone) return 'done';
+    if (time < reader.due) return 'wait';
+    this.#underWay.set(process, Object.assign(reader, { due: Infinity, calledAt: time }));
+    return this.#lastWrite.read(keyName(NUMBERS[this.#attempts] as number));
+  }
+
+  observe({ process, type, value }: { process: number; type: string; value?: unknown }): void {
+    if (type === 'invoke') return;
+    if (this.#write === 'under way') {
+      this.#write = type === 'ok' ? 'acknowledged' : 'due';
+      if (type !== 'ok') this.#attempts++;
+      return;
+    }
+    const reader = this.#underWay.get(process);
+    if (reader === undefined || this.#began === undefined) return;
+    const { calledAt } = reader;
+    const end = this.#began + this.#withinNs;
+    reader.due = Math.min(end, calledAt + Math.max(RETRY_NS, calledAt - this.#began));
+    reader.isDone =
+      type === 'ok' ? this.#lastWrite.isShownBy(value) || calledAt >= end : ++reader.failures === MAX_TRIES;
+  }
+}
