@@ -1,4 +1,4 @@
-import { anomaly, atTime, print, subject } from 'knossos-js/authoring';
+import { anomaly, atTime, clientName, print, subject } from 'knossos-js/authoring';
 import type { Anomaly, Key, Operation } from 'knossos-js';
 import type { Updates } from './updates.ts';
 import { nameOf, type Watcher } from './watchers.ts';
@@ -36,6 +36,30 @@ export function wrongCopy(
       `${subject(read)} read ${key}${atTime(read.callTime)} and got ${output === null ? 'nothing' : print(output)}, but the copy that it keeps from its events ${kept}, and its watch had no more events${atTime(last.callTime)}.`,
     );
     return { ...found, impossible: last.id };
+  }
+  return undefined;
+}
+
+/** The first of these reads that lacks an acknowledged update, which began after the result's own update had completed. */
+export function lostWrite(reads: readonly Operation[], updates: Updates): Anomaly | undefined {
+  for (const read of reads) {
+    const { output = null } = read;
+    const key = read.key as Key;
+    const deletes = updates.deletesOf(key);
+    const sources =
+      output === null ? deletes : [updates.writeOf(key, output)].filter((one) => one !== undefined);
+    const lost = [
+      updates.acknowledged.get(key)?.at(-1),
+      deletes.findLast(({ outcome }) => outcome === 'ok'),
+    ].find((update) => update && sources.every((source) => source.return < update.call));
+    if (lost === undefined) continue;
+    const what = lost.f === 'write' ? `write of ${print(lost.input)}` : 'delete';
+    const found = anomaly(
+      'skipped event',
+      [read, lost, ...sources.slice(-1)],
+      `${subject(read)} read ${key}${atTime(read.callTime)} and got ${output === null ? 'nothing' : print(output)}, although ${clientName(lost)}’s later ${what} was acknowledged${atTime(lost.returnTime)}.`,
+    );
+    return { ...found, impossible: read.id };
   }
   return undefined;
 }

@@ -162,6 +162,20 @@ test.each([
     ['watchers disagree', undefined, undefined],
   ],
   [
+    'a later write at another node is lost',
+    `n1 |─ x: write 1 ─|
+     n2                  |─ x: write 2 ─|
+     n1 |─ watch → [] ─|                  |─ watch → [["x",1]] ─| |─ x: read → 1 ─| |─ watch → [] ─|`,
+    ['skipped event', 'skipped event', undefined],
+  ],
+  [
+    'a later write of unknown outcome is lost',
+    `n1 |─ x: write 1 ─|
+     n2                  |─ x: write 2 ─?
+     n1 |─ watch → [] ─|                  |─ watch → [["x",1]] ─| |─ x: read → 1 ─| |─ watch → [] ─|`,
+    [undefined, undefined, undefined],
+  ],
+  [
     'a value returns',
     `n1 |─ x: write 1 ─|
      n2 |─ x: write 2 ─| |─ x: delete ─|

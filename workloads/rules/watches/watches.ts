@@ -2,7 +2,7 @@ import { defineChecker, examplesOf, extentsByKind, print, verdictFrom } from 'kn
 import type { Anomaly, CheckContext, Checker, History, Operations, Verdict } from 'knossos-js';
 import { Agreement } from './agreement.ts';
 import { deletionWithoutCause, eventWithoutCause } from './causes.ts';
-import { finalReadsOf, wrongCopy } from './final-copy.ts';
+import { finalReadsOf, lostWrite, wrongCopy } from './final-copy.ts';
 import { oldEvent, reorderedEvent, repeatedEvent } from './order.ts';
 import { skippedDelete, skippedUnacknowledged, skippedWrite } from './skipped.ts';
 import { Updates } from './updates.ts';
@@ -34,6 +34,7 @@ export interface WatchesOptions {
  * | none is repeated, and watchers agree on the order | all | of each key | no |
  * | none is skipped | yes | no | no |
  * | in the end, a watcher's copy equals its reads | yes | yes | yes |
+ * | these reads have the last acknowledged change of each key | yes | yes | no |
  *
  * With `begins: 'now'`, the first answer has no entries. Unless replicas are concurrent, the watcher must then receive no write that had
  * completed before it began. It need not receive the deletion of a value that it never knew.
@@ -113,7 +114,8 @@ function check(
       wrongCopy(watcher, reads, updates) ??
       (promised === 'all' && reads.length > 0
         ? (skipped(watcher, updates, true) ?? skippedUnacknowledged(watcher, updates, withinMs))
-        : undefined);
+        : undefined) ??
+      (promised === 'concurrent' ? undefined : lostWrite(reads, updates));
     if (found) anomalies.push(found);
   }
   return verdictFrom('watches', {

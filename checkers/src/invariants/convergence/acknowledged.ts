@@ -58,7 +58,7 @@ export function countElements(
 }
 
 /**
- * Acknowledged elements that are missing on all nodes, elements on some node that no client added, and those that were removed by an
+ * Acknowledged elements that are missing on all nodes, elements that no client added, also if only an earlier read has them, and those that were removed by an
  * update that had seen them.
  */
 function elementAnomalies(history: History, replicas: Replicas): Anomaly[] {
@@ -115,6 +115,12 @@ function elementAnomalies(history: History, replicas: Replicas): Anomaly[] {
         `${what}.`,
       ),
     );
+  }
+  const vanished = readsByElement(history, allReads, (each) => !updatesOf.has(each) && !found.has(each));
+  for (const [element, [row]] of vanished) {
+    const read = history.operation(row);
+    const what = `${replicaOf(history, row)} returned ${element}${keyPhrase(read, 'in')}${atTime(read.returnTime)}`;
+    anomalies.push(anomaly('unexpected', [read], `${what}, which no client had added.`));
   }
   return anomalies;
 }

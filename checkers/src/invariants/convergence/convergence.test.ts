@@ -41,6 +41,15 @@ describe('a picture of each anomaly:', () => {
       found: [['unexpected', [0, 1], 'In the end n1 had 2, which no client had added.']],
     },
     {
+      title: 'an element whose addition has failed, and which only an earlier read returns',
+      picture: `
+        n1  |─ add 1 ─|  |─ add 2 ─✗  |─ read → [1,2] ─|  |─ read → [1] ─|
+        n2                                                |─ read → [1] ─|`,
+      found: [
+        ['unexpected', [2], expect.stringMatching(/^n1 returned 2 at .*, which no client had added\.$/)],
+      ],
+    },
+    {
       title: 'an element of a set whose additions have all failed',
       picture: `
         n1  |─ add 1 ─✗  |─ read → [1] ─|
