@@ -1,6 +1,7 @@
 import { restrictTo, linearizable, queue as fifo, totalQueue, type History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Observation, OperationGenerator, Workload } from '../harness/workload.ts';
+import { Deliveries } from './shared/final-reads.ts';
 import { seenAtAnotherNode, type Values } from './shared/kept-writes.ts';
 import { keyName } from './shared/rotating-keys.ts';
 import { numberFrom, oneOf, wholeNumber } from './shared/options.ts';
@@ -78,6 +79,7 @@ function* enqueuesAndDequeues(
 /** The final phase: dequeues until all queues are empty. */
 class FinalDequeues implements OperationGenerator<QueueOps> {
   readonly #queues: readonly { readonly key: string; empty: number; failed: number }[];
+  readonly #deliveries = new Deliveries();
   #turn = 0;
 
   constructor(queues: number) {
@@ -89,7 +91,7 @@ class FinalDequeues implements OperationGenerator<QueueOps> {
       ({ empty, failed }) => empty < EMPTY_ANSWERS && failed < MAX_FAILURES,
     );
     const current = unfinished[this.#turn++ % unfinished.length];
-    return current === undefined ? 'done' : { f: 'dequeue', key: current.key };
+    return current === undefined || this.#deliveries.areEndless ? 'done' : { f: 'dequeue', key: current.key };
   }
 
   observe({ key, type, value }: Observation<QueueOps>): void {
@@ -97,6 +99,7 @@ class FinalDequeues implements OperationGenerator<QueueOps> {
     if (current === undefined || type === 'invoke') return;
     current.failed = type === 'ok' ? 0 : current.failed + 1;
     if (type === 'ok') current.empty = value === null ? current.empty + 1 : 0;
+    if (type === 'ok' && value !== null) this.#deliveries.add(value);
   }
 }
 

@@ -1,5 +1,6 @@
 import { redelivery, type History } from 'knossos-js';
 import type { Invocation, Observation, OperationGenerator, Turn, Workload } from '../harness/workload.ts';
+import { Deliveries } from './shared/final-reads.ts';
 import { seenAtAnotherNode, type Values } from './shared/kept-writes.ts';
 import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
 import { keyName } from './shared/rotating-keys.ts';
@@ -63,6 +64,7 @@ class Consumers implements OperationGenerator<RedeliveryOps> {
   readonly #queues: readonly { readonly key: string; empty: number[]; called: number }[];
   /** For each process, when its receive was called, unless its queue has had other events since. */
   readonly #calls = new Map<number, { readonly key: string; readonly time: number }>();
+  readonly #deliveries = new Deliveries();
   #value = 1;
 
   constructor(options: RedeliveryOptions, isFinal: boolean) {
@@ -90,7 +92,7 @@ class Consumers implements OperationGenerator<RedeliveryOps> {
     const open = this.#queues.filter(
       ({ empty }) => (empty.at(-1) ?? 0) - (empty[0] ?? 0) <= within * 1e6 + POLL_NS,
     );
-    if (open.length === 0) return 'done';
+    if (open.length === 0 || this.#deliveries.areEndless) return 'done';
     const due = open.find(({ empty, called }) => empty.length === 0 || time - called >= POLL_NS);
     if (due === undefined) return 'wait';
     due.called = time;
@@ -114,6 +116,7 @@ class Consumers implements OperationGenerator<RedeliveryOps> {
       return;
     }
     if (isReceived) this.#held.set(process, { key: queue.key, value: value as number });
+    if (isReceived && this.#isFinal) this.#deliveries.add(value);
     queue.empty = [];
     for (const [other, call] of this.#calls) if (call.key === key) this.#calls.delete(other);
   }

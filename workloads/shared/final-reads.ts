@@ -65,3 +65,19 @@ export function spread(count: number, limit: number): number[] {
   const length = Math.min(count, limit);
   return Array.from({ length }, (_, i) => Math.floor((i * count) / length));
 }
+
+/** A broken queue may hand out the same element for ever. A final phase that has received one this often has seen enough. */
+const MAX_DELIVERIES = 50;
+
+/** Counts how often a final phase that empties queues has received each element. */
+export class Deliveries {
+  readonly #counts = new Map<unknown, number>();
+  /** Whether one element has come so often that its queue will probably never be empty. */
+  areEndless = false;
+
+  add(element: unknown): void {
+    const count = (this.#counts.get(element) ?? 0) + 1;
+    this.#counts.set(element, count);
+    this.areEndless ||= count >= MAX_DELIVERIES;
+  }
+}
