@@ -2,8 +2,8 @@ import { convergence, type History } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type { Invocation, Workload } from '../harness/workload.ts';
 import { finalReads } from './shared/final-reads.ts';
+import { hasOneNodePerKey } from './shared/kept-writes.ts';
 import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
-import { isOneNode } from './shared/session-evidence.ts';
 
 /** Each key is a topic. */
 export type BroadcastOps = {
@@ -58,9 +58,9 @@ function* broadcasts(topics: number, read: number, random: Random): Iterable<Inv
 
 const topicName = (number: number): string => `t${number}`;
 
-/** If one node answers all clients, as a primary may, there is no other node to ask. */
+/** If one node answers for each topic, as a primary or the owner of a shard may, there is no other node to ask. */
 function receivedFromAnother(history: History<BroadcastOps>): boolean {
-  if (isOneNode(history)) return true;
+  if (hasOneNodePerKey(history)) return true;
   const sentAt = new Map<unknown, number>();
   for (const { id, f, input } of history)
     if (f === 'broadcast') sentAt.set(input, history.node[id] as number);

@@ -12,6 +12,7 @@ import type { Invocation, Observation, OperationGenerator, Turn, Workload } from
 import { agreedReads, ObservedRegisters } from './shared/agreed-reads.ts';
 import { MAX_TRIES } from './shared/final-reads.ts';
 import { Joins } from './shared/joins.ts';
+import { hasOneNodePerKey } from './shared/kept-writes.ts';
 import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
 import { keyName, RotatingKeys } from './shared/rotating-keys.ts';
 import { sessionsMet, sessionsMoved } from './shared/session-evidence.ts';
@@ -75,6 +76,8 @@ const REPLAYED_KEYS = Array.from({ length: 50 }, (_, i) => keyName(i));
 const DELETE_SHARE = 0.3;
 /** Of the scripts of brief sessions. */
 const JOIN_SHARE = 0.8;
+/** A read tests a guarantee mostly if its session has used the key at another node. A hundred operations have about ten such reads. */
+const MIN_REVISITS = 20;
 
 const workload: Workload<SessionOps, SessionsOptions> = {
   name: 'sessions',
@@ -108,6 +111,8 @@ const workload: Workload<SessionOps, SessionsOptions> = {
     'a session read a key that it had written': readOwnKey,
     ...((!sticky || ownKeys) && sessionsMoved(size)),
     ...(!ownKeys && sessionsMet(size)),
+    [`${MIN_REVISITS} reads returned to a key that their session had used${sticky ? '' : ' at another node'}`]:
+      (history) => revisitedKeys(history, !sticky && !hasOneNodePerKey(history)),
   }),
 };
 
@@ -318,6 +323,23 @@ function readOwnKey(history: History<SessionOps>): boolean {
     if (outcome !== 'ok') continue;
     if (f === 'write') written.add(`${session} ${key}`);
     else if (f === 'read' && written.has(`${session} ${key}`)) return true;
+  }
+  return false;
+}
+
+/**
+ * Whether enough reads were of a key that their session had written or found, and at another node if `mustMove`. Reads after the last
+ * write do not count, because they find the nodes at rest.
+ */
+function revisitedKeys(history: History<SessionOps>, mustMove: boolean): boolean {
+  const lastNodes = new Map<string, string | undefined>();
+  let revisits = 0;
+  for (const { f, key, session, node, outcome, output } of history) {
+    if (f === 'write' && revisits >= MIN_REVISITS) return true;
+    if (outcome !== 'ok') continue;
+    const use = `${session} ${key}`;
+    if (f === 'read' && lastNodes.has(use) && !(mustMove && lastNodes.get(use) === node)) revisits++;
+    if (f !== 'read' || output !== null) lastNodes.set(use, node);
   }
   return false;
 }

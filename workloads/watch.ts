@@ -4,9 +4,9 @@ import type { Invocation, Observation, OperationGenerator, Turn, Workload } from
 import { watches } from './rules/watches/watches.ts';
 import type { Beginning, PromisedEvents, WatchEvent } from './rules/watches/watchers.ts';
 import { finalReads } from './shared/final-reads.ts';
+import { hasOneNodePerKey } from './shared/kept-writes.ts';
 import { milliseconds, numberFrom, oneOf, wholeNumber } from './shared/options.ts';
 import { keyName } from './shared/rotating-keys.ts';
-import { hasFixedNodes, isOneNode } from './shared/session-evidence.ts';
 
 export type { WatchEvent };
 
@@ -251,10 +251,10 @@ class CatchUp implements OperationGenerator<WatchOps> {
   }
 }
 
-/** If one node answers all clients, as a primary may, any write counts. */
+/** If one node answers for each key, as a primary may, any write counts. */
 function receivedFromOtherNode(history: History<WatchOps>): boolean {
   const writtenAt = new Map<unknown, string | undefined>();
-  const isAlone = isOneNode(history);
+  const isAlone = hasOneNodePerKey(history);
   for (const { f, input, node } of history) if (f === 'write') writtenAt.set(input, node);
   return hasAnswer(history, (events, node) =>
     events.some(([, value]) => writtenAt.has(value) && (isAlone || writtenAt.get(value) !== node)),
@@ -263,7 +263,8 @@ function receivedFromOtherNode(history: History<WatchOps>): boolean {
 
 /** If one node answers all watches, there is nowhere else to resume. */
 function resumedElsewhere(history: History<WatchOps>): boolean {
-  const mustStay = hasFixedNodes(history);
+  const answered = [...history].filter(({ f, outcome }) => f === 'watch' && outcome === 'ok');
+  const mustStay = answered.every(({ node }) => node === answered[0]?.node);
   return hasAnswer(
     history,
     (events, node, nodeBefore) => events.length > 0 && (mustStay || node !== nodeBefore),

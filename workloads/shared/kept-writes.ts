@@ -77,7 +77,7 @@ export function seenAfterKill<Ops extends Operations>(
 }
 
 /** As if a leader answers everything, or each key has an owner. No other node was asked for what it should have. */
-function hasOneNodePerKey<Ops extends Operations>({ key, node, outcome }: History<Ops>): boolean {
+export function hasOneNodePerKey<Ops extends Operations>({ key, node, outcome }: History<Ops>): boolean {
   const firstNodes = new Map<number, number>();
   return node.every((at, id) => {
     if (outcome[id] !== OK) return true;

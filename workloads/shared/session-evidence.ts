@@ -1,7 +1,7 @@
 import { SESSION_MODELS, type History, type ModelName, type Operations } from 'knossos-js';
 import { OK } from 'knossos-js/authoring';
 import type { RunSize } from '../../harness/workload.ts';
-import { REPLICATION_HINT, withHint, type Evidence } from './kept-writes.ts';
+import { hasOneNodePerKey, REPLICATION_HINT, withHint, type Evidence } from './kept-writes.ts';
 
 /** Whether one of the models is a session guarantee or a kind of causal consistency. Nodes that never replicate keep these until a session moves. */
 export function needMovingSessions(models: readonly ModelName[]): boolean {
@@ -18,19 +18,14 @@ export function sessionsMoved<Ops extends Operations>({ nodes }: RunSize): Evide
 /** For {@link Workload.sometimes}, of registers with unique values: sessions have seen each other, across nodes if there are several. */
 export function sessionsMet<Ops extends Operations>({ nodes, clients }: RunSize): Evidence<Ops> {
   if (clients === 1) return {};
-  const met = (history: History<Ops>): boolean => hasReadFromAnother(history, !isOneNode(history));
+  const met = (history: History<Ops>): boolean => hasReadFromAnother(history, !hasOneNodePerKey(history));
   return nodes > 1
     ? { 'a session read what another had written at another node': withHint(REPLICATION_HINT, met) }
     : { 'a session read what another had written': met };
 }
 
-/** One node answered all clients, such as a leader. The system has acted as a single node. */
-export function isOneNode({ node, outcome }: Pick<History, 'node' | 'outcome'>): boolean {
-  return new Set(node.filter((_, id) => outcome[id] === OK)).size <= 1;
-}
-
 /** All operations of one name were answered by one node, such as writes by the primary and reads by its replica. There was nowhere to move. */
-export function hasFixedNodes({ f, node, outcome }: Pick<History, 'f' | 'node' | 'outcome'>): boolean {
+function hasFixedNodes({ f, node, outcome }: Pick<History, 'f' | 'node' | 'outcome'>): boolean {
   const nodes = new Map<unknown, number>();
   return node.every((at, id) => {
     if (outcome[id] === OK && !nodes.has(f[id])) nodes.set(f[id], at);
