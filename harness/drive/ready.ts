@@ -143,7 +143,8 @@ export async function untilReady(
       }
       if (isOver) {
         const seconds = Number((limitMs / 1000).toPrecision(3));
-        const refused = await whyRefused(system, node, error);
+        // A node that has been ready has the right ports.
+        const refused = wereReady ? undefined : await whyRefused(system, node, error);
         const busy = busyLine(time) && `${busyLine(time)} Try again when it is less busy.`;
         const hint = [
           refused?.advice,

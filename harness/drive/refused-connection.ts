@@ -53,7 +53,7 @@ export async function whyRefused(
   const mayOpenIt = whileStarting && !listens?.some((one) => one.endsWith(`:${port}`));
   const correct = mayOpenIt ? 'It may still be starting. If not, correct' : 'Correct';
   const setting = compose
-    ? 'the client’s port, the address at which the service listens, or the choice of services: --option clients=a,b'
+    ? 'the client’s port, the address at which the service listens, or the choice of services: --option clients=a,b.'
     : '`ports`, or the address that the recipe passes to it.';
   return { advice: `${refused} ${others} ${correct} ${setting}`, namesSettings: true };
 }
