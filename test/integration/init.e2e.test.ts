@@ -66,3 +66,18 @@ test(
     expect({ http, pass, kit }).toEqual({ http: 1, pass: 0, kit: 1 });
   },
 );
+
+test('without its bug, a template passes a swarm and a night', { timeout: 600_000 }, async () => {
+  using folder = scratch();
+  const results = ['--results', join(folder.path, 'results')];
+  const lines: string[] = [];
+  for (const kind of ['http', 'kit']) {
+    const { stdout } = await labrysInProcess('init', kind, '--to', join(folder.path, kind), '--json');
+    const [, , , system = '', ...options] = (JSON.parse(stdout) as Written).passes.split(' ');
+    const swarm = ['--runtime', 'sim', '--nemesis', 'swarm', '--time', '10s', '--seed', '1'];
+    expect(await labrysInProcess('test', system, ...swarm, ...results)).toMatchObject({ code: 0 });
+    lines.push([system, ...options, '--time', '5s'].join(' '));
+  }
+  // A night adds outages, which kill each node.
+  expect(await labrys('nightly', ...lines, ...results)).toMatchObject({ code: 0 });
+});
