@@ -2,7 +2,6 @@ import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import type { Trial } from '../kit/testing/bug-catalog.ts';
 import { simulatedTrial } from '../kit/testing/simulated-trial.ts';
-import { loadWorkload, namesOfWorkloads } from '../plan/plugins.ts';
 
 const system = fileURLToPath(new URL('testing/unreliable.ts', import.meta.url));
 
@@ -12,37 +11,14 @@ const NEEDS_NO_DATA: Readonly<Record<string, readonly string[]>> = {
   membership: ['forgets'],
 };
 
-/** The options that a short run needs. */
-const OPTIONS: Readonly<Record<string, Trial['with']>> = {
-  'hash-slots': { every: 0.2 },
-  jobs: { delay: 600, work: 400, lease: 1000, within: 4000 },
-};
-
-/** The options with which a workload asks for less. */
-const WEAKER: Readonly<Record<string, readonly Trial['with'][]>> = {
-  counter: [{ mayBeStale: true }],
-  lock: [{ promise: 'fencing' }],
-  log: [{ mayBeStale: true }],
-  queue: [{ promise: 'total' }],
-  set: [{ mayBeStale: true }],
-};
-
-/** The models with which correct nodes run as well, one of each kind. */
-const CONTROLLED = new Set<unknown>([
-  undefined,
-  'linearizable',
-  'causal',
-  'staleness',
-  'serializable',
-  'read-committed',
-]);
-
-const workloads = await Promise.all(namesOfWorkloads().map((name) => loadWorkload(name)));
-const trials = workloads.flatMap(({ name: workload, models }): Trial[] => [
-  ...(models?.refutes.map((model) => ({ workload, model })) ?? [{ workload, with: OPTIONS[workload] }]),
-  ...(WEAKER[workload] ?? []).map((options) => ({ workload, with: options })),
-]);
-trials.push({ workload: 'lock', with: { deaths: 0, mayBeLost: true }, options: { locks: 'plain' } });
+/** test/catalog/ has these mistakes for the other workloads, and for the usual options of locks. */
+const trials: readonly Trial[] = [
+  { workload: 'echo' },
+  { workload: 'membership' },
+  { workload: 'unique-ids' },
+  { workload: 'lock', with: { promise: 'fencing' } },
+  { workload: 'lock', with: { deaths: 0, mayBeLost: true }, options: { locks: 'plain' } },
+];
 
 test.each(trials.map((trial) => [JSON.stringify(trial), trial] as const))(
   'nodes that never replicate or that forget at a kill do not pass, but correct ones do: %s',
@@ -63,7 +39,7 @@ test.each(trials.map((trial) => [JSON.stringify(trial), trial] as const))(
         : /^(violation|undecided)/;
     expect.soft(await run(3, 'never-replicates')).toMatch(expected('never-replicates'));
     expect.soft(await run(1, 'forgets')).toMatch(expected('forgets'));
-    if (CONTROLLED.has(trial.model)) expect.soft(await run(3)).toMatch(/^pass/);
+    expect.soft(await run(3)).toMatch(/^pass/);
   },
 );
 

@@ -3,12 +3,24 @@ import { relative } from 'node:path';
 import { prepare, type PreparedTest } from '../../harness/plan/prepare.ts';
 import { parseOptions, type GivenOptions } from '../../harness/plan/test-options.ts';
 import { runTest, type Run } from '../../harness/run/run-test.ts';
-import type { Expected, Row } from './expectations.ts';
-import { MISTAKES, TIMINGS, VARIANTS, type Mistake, type Timing, type Variant } from './store/mistakes.ts';
+import type { AnyWorkload } from '../../harness/workload.ts';
+import { ROWS, type Expected, type Row } from './expectations.ts';
+import {
+  LASTING,
+  MISTAKES,
+  TIMINGS,
+  VARIANTS,
+  type Mistake,
+  type Timing,
+  type Variant,
+} from './store/mistakes.ts';
+
+/** The options of a test that select its workload and model. */
+type Subject = Pick<Row, 'workload' | 'model' | 'with' | 'cheaper'>;
 
 /** One behavior of the reference store under the workload and model of a row. */
 export interface Cell {
-  readonly row: Row;
+  readonly row: Subject;
   /** Unique within the row: `lose, rarely`. */
   readonly name: string;
   readonly mistakes: readonly Mistake[];
@@ -19,6 +31,10 @@ export interface Cell {
 
 const SYSTEM = `./${relative(process.cwd(), `${import.meta.dirname}/store/system.ts`)}`;
 export const LOAD = { ms: 4000, rate: 75, clients: 6 } as const;
+/** Most mistakes show in a few operations, so the first test that looks for one has this rate. */
+export const FIRST_RATE = 20;
+/** Nodes that disagree for good are read until the time `within` is over. The store's mistakes last for much less than this, in ms. */
+const SHORT_WITHIN_MS = 1000;
 /** The variants that are correct only in the rows that name them. */
 export const WEAK_VARIANTS: readonly Variant[] = ['drops-token', 'slow'];
 
@@ -26,10 +42,13 @@ export const keysOf = <Key extends string>(record: Readonly<Record<Key, unknown>
   Object.keys(record) as Key[];
 
 /** The options of `labrys test` that select a row: `list-append --model serializable`. */
-export function titleOf(row: Row): string {
+export function titleOf(row: Subject): string {
   const options = Object.entries(row.with ?? {}).map(([name, value]) => `--with ${name}=${value}`);
   return [row.workload, ...(row.model ? [`--model ${row.model}`] : []), ...options].join(' ');
 }
+
+export const timingsOf = (mistake: Mistake): Timing[] =>
+  LASTING.includes(mistake) ? ['always'] : keysOf(TIMINGS);
 
 export function expectedOf(row: Row, mistake: Mistake, timing: Timing): Expected {
   const { result, except } = row.mistakes[mistake];
@@ -45,7 +64,7 @@ export function cellsOf(row: Row): Cell[] {
     ...keysOf(MISTAKES)
       .filter(isApplicable)
       .flatMap((mistake) =>
-        keysOf(TIMINGS).map((timing): Cell => {
+        timingsOf(mistake).map((timing): Cell => {
           const expected = expectedOf(row, mistake, timing);
           return { ...usual, name: `${mistake}, ${timing}`, mistakes: [mistake], timing, expected };
         }),
@@ -58,10 +77,31 @@ export function cellsOf(row: Row): Cell[] {
 }
 
 /**
+ * The cells of a workload's models that have no row. A weak model allows much, so it is there that a store which keeps nothing could
+ * pass. They come from the workload's declaration, so that no model is forgotten.
+ */
+export function cellsOfOtherModels({ name: workload, models }: AnyWorkload): Cell[] {
+  const others = models?.refutes.filter(
+    (model) => !ROWS.some((row) => row.workload === workload && row.model === model),
+  );
+  return (others ?? []).flatMap((model): Cell[] => {
+    const usual = { row: { workload, model }, timing: 'always', variant: 'plain' } as const;
+    return [
+      { ...usual, name: 'apart, always', mistakes: ['apart'], expected: 'no pass' },
+      { ...usual, name: 'forget, always', mistakes: ['forget'], expected: 'no pass' },
+      { ...usual, name: 'plain', mistakes: [], expected: 'not applicable' },
+    ];
+  });
+}
+
+/**
  * The number of seeds with which a cell may try to find its mistake, or to pass. A single short test can miss a mistake, for example
  * if the lost write is overwritten before any read, and it can lack the evidence for a pass.
  */
 export const MAX_SEEDS = { frequent: 20, rare: 100 } as const;
+
+/** If one of these occurs always, no seed may pass with the full load, even if another one finds the mistake. */
+const GROSS: readonly Mistake[] = ['lose', 'forget', 'stall'];
 
 /** A cell runs at least and at most this many tests. */
 function seedsFor({ expected, timing }: Cell): readonly [least: number, most: number] {
@@ -70,15 +110,24 @@ function seedsFor({ expected, timing }: Cell): readonly [least: number, most: nu
   return [1, timing === 'rarely' || timing === 'near-end' ? MAX_SEEDS.rare : MAX_SEEDS.frequent];
 }
 
-/** Run the tests of a cell. Returns nothing if they have the expected result, and otherwise a run that shows the difference. */
+/**
+ * Run the tests of a cell. Returns nothing if they have the expected result, and otherwise a run that shows the difference.
+ */
 export async function disagreementOf(cell: Cell, firstSeed: number): Promise<Run | undefined> {
+  if (
+    cell.expected === 'found' &&
+    (await runCell(cell, firstSeed, FIRST_RATE)).result.verdict === 'violation'
+  )
+    return undefined;
   const [least, most] = seedsFor(cell);
+  const mustNeverPass =
+    cell.expected === 'found' && cell.timing === 'always' && cell.mistakes.some((one) => GROSS.includes(one));
   let hasAgreed = false;
   for (let tests = 1; ; tests++) {
-    const run = await runCell(cell, firstSeed + tests - 1);
+    const run = await runCell(cell, firstSeed + tests - 1, LOAD.rate);
     const { verdict } = run.result;
     if (ACCEPTED[cell.expected].includes(verdict)) hasAgreed = true;
-    else if (verdict === 'violation') return run;
+    else if (verdict === 'violation' || (verdict === 'pass' && mustNeverPass)) return run;
     if (hasAgreed && tests >= least) return undefined;
     if (tests === most) return run;
   }
@@ -92,23 +141,29 @@ const ACCEPTED: Readonly<Record<Cell['expected'], readonly string[]>> = {
   correct: ['pass'],
 };
 
-async function runCell(cell: Cell, seed: number): Promise<Run> {
-  const run = await runTest(await prepareCell(cell, seed), { needsMap: false });
+async function runCell(cell: Cell, seed: number, rate: number): Promise<Run> {
+  const run = await runTest(await prepareCell(cell, seed, rate), { needsMap: false });
   if (run.failure) throw run.failure;
   return run;
 }
 
-async function prepareCell(cell: Cell, seed: number): Promise<PreparedTest> {
+async function prepareCell(cell: Cell, seed: number, rate: number): Promise<PreparedTest> {
   const { row, mistakes, timing, variant } = cell;
   const isSlowOrder = variant === 'slow' && row.workload === 'orders';
+  const needsNoTime = mistakes.length > 0 && ['sessions', 'map'].includes(row.workload);
   const options: GivenOptions = {
     workload: row.workload,
     model: row.model,
-    with: { ...row.cheaper, ...row.with, ...(isSlowOrder && { within: 40_000 }) },
+    with: {
+      ...(needsNoTime && { within: SHORT_WITHIN_MS }),
+      ...row.cheaper,
+      ...row.with,
+      ...(isSlowOrder && { within: 40_000 }),
+    },
     options: { mistakes: mistakes.join(','), timing, variant, loadMs: LOAD.ms },
     runtime: 'sim',
     time: `${LOAD.ms}ms`,
-    rate: LOAD.rate,
+    rate,
     clients: LOAD.clients,
     seed,
   };

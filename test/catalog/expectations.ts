@@ -51,6 +51,10 @@ const allowed = (reason: string, except?: Expectation['except']): Expectation =>
   reason,
   ...(except && { except }),
 });
+const noPass = (reason: string, except?: Expectation['except']): Expectation => ({
+  ...allowed(reason, except),
+  result: 'no pass',
+});
 const notApplicable = (reason: string): Expectation => ({ result: 'not applicable', reason });
 
 const noEvents = notApplicable('No answer is a sequence of events.');
@@ -69,15 +73,20 @@ const STRICT: Row['mistakes'] = {
   half: oneKeyPerWrite,
   own: notApplicable('No operation reads what it has written.'),
   forget: found,
-  damage: {
-    result: 'no pass',
-    reason: 'A refusal violates no model, but a key that cannot be read in the end may have lost its data.',
-  },
+  damage: noPass(
+    'A refusal violates no model, but a key that cannot be read in the end may have lost its data.',
+  ),
   cut: notApplicable('No answer is a collection.'),
   split: found,
   skip: noEvents,
   repeat: noEvents,
   swap: noEvents,
+  apart: noPass(
+    'Some models allow separate copies, but a pass requires a write that was seen at another node.',
+  ),
+  stall: found,
+  relay: found,
+  undo: found,
 };
 
 const REGISTERS = { ...STRICT, revive: found };
@@ -91,6 +100,7 @@ const QUEUES: Row['mistakes'] = {
     reason: 'If every removal is refused as well, no client ever receives an element, which is legal.',
   },
   stale: noReads,
+  stall: noReads,
   revive: found,
 };
 const REGISTER_TRANSACTIONS = { ...STRICT, half: found, own: found };
@@ -108,29 +118,35 @@ const EVENTUAL = {
   },
 } satisfies Partial<Row['mistakes']>;
 
-const oldSnapshot = allowed(
-  'A transaction that only reads can be ordered where its old snapshot was current.',
+const neverCatchesUp = noPass(
+  'An old copy is consistent in itself, but a pass requires that the last write reaches every node.',
 );
+/** The results that differ if transactions need not respect real time. */
+const OLD_SNAPSHOTS = {
+  stale: allowed('A transaction that only reads can be ordered where its old snapshot was current.'),
+  stall: neverCatchesUp,
+} satisfies Partial<Row['mistakes']>;
 const fracturedRead = allowed(
   'Each read returns a committed version, and this level does not require atomic visibility.',
 );
-const neverSeenAfterKill: Expectation = {
-  result: 'no pass',
-  except: { rarely: 'allowed' },
-  reason:
-    'The definition allows a read of the initial state, but a pass requires a write that was seen after a kill.',
-};
+const neverSeenAfterKill = noPass(
+  'The definition allows a read of the initial state, but a pass requires a write that was seen after a kill.',
+  { rarely: 'allowed' },
+);
 /** Read committed does not say which committed version a read returns. */
 const ANY_COMMITTED_VERSION = {
-  lose: allowed(
-    'A read may return any committed version. If all writes are lost, a pass lacks a read of another transaction’s write.',
-    { always: 'no pass' },
-  ),
+  lose: noPass('A read may return any committed version, but a pass requires that the last write is seen.', {
+    rarely: 'allowed',
+  }),
+  relay: allowed('A read may return any committed version.'),
   twice: allowed('The repeated write shows an older committed version again, which a read may return.'),
-  stale: oldSnapshot,
+  ...OLD_SNAPSHOTS,
   half: fracturedRead,
   forget: neverSeenAfterKill,
-  split: allowed('Each primary returns committed versions, and no two transactions read from each other.'),
+  split: noPass(
+    'Each primary returns committed versions, but a pass requires that the second one steps down.',
+    { rarely: 'allowed' },
+  ),
 } satisfies Partial<Row['mistakes']>;
 
 const AGREEMENT =
@@ -338,11 +354,9 @@ export const ROWS: readonly Row[] = [
         except: { always: 'no pass' },
         reason: 'If no job ever runs, the workers may be unable to reach Labrys.',
       },
-      refused: {
-        result: 'no pass',
-        except: { rarely: 'found' },
-        reason: 'A store that refuses every request from some time on hands out no more jobs.',
-      },
+      refused: noPass('A store that refuses every request from some time on hands out no more jobs.', {
+        rarely: 'found',
+      }),
       damage: notApplicable('All jobs are in one key.'),
       skip: {
         ...found,
@@ -363,7 +377,7 @@ export const ROWS: readonly Row[] = [
     workload: 'list-append',
     model: 'serializable',
     definition: 'The transactions have a serial order (PL-3 in Adya, 1999).',
-    mistakes: { ...LIST_TRANSACTIONS, stale: oldSnapshot },
+    mistakes: { ...LIST_TRANSACTIONS, ...OLD_SNAPSHOTS },
     alsoCorrect: ['slow'],
   },
   {
@@ -371,7 +385,7 @@ export const ROWS: readonly Row[] = [
     model: 'snapshot-isolation',
     definition:
       'A transaction reads from one snapshot, and concurrent ones do not write the same key (PL-SI in Adya, 1999).',
-    mistakes: { ...LIST_TRANSACTIONS, stale: oldSnapshot },
+    mistakes: { ...LIST_TRANSACTIONS, ...OLD_SNAPSHOTS },
     alsoCorrect: ['slow'],
   },
   {
@@ -379,7 +393,7 @@ export const ROWS: readonly Row[] = [
     model: 'read-committed',
     definition:
       'A transaction sees its own writes and committed versions (PL-2 in Adya, 1999). The versions of a list extend each other, by one element for each append (Kingsbury and Alvaro, 2020).',
-    mistakes: { ...LIST_TRANSACTIONS, stale: oldSnapshot, half: fracturedRead },
+    mistakes: { ...LIST_TRANSACTIONS, ...OLD_SNAPSHOTS, half: fracturedRead },
     alsoCorrect: ['slow'],
   },
   {
@@ -400,7 +414,7 @@ export const ROWS: readonly Row[] = [
     workload: 'rw-register',
     model: 'serializable',
     definition: 'The transactions have a serial order (PL-3 in Adya, 1999).',
-    mistakes: { ...REGISTER_TRANSACTIONS, stale: oldSnapshot },
+    mistakes: { ...REGISTER_TRANSACTIONS, ...OLD_SNAPSHOTS },
     alsoCorrect: ['slow'],
   },
   {
@@ -416,7 +430,7 @@ export const ROWS: readonly Row[] = [
     cheaper: { perKey: 10 },
     definition:
       'The transactions have a serial order, in which each select returns all matching rows (PL-3 in Adya, 1999).',
-    mistakes: { ...TABLES, stale: oldSnapshot },
+    mistakes: { ...TABLES, ...OLD_SNAPSHOTS },
     alsoCorrect: ['slow'],
   },
   {
@@ -437,10 +451,16 @@ export const ROWS: readonly Row[] = [
       'Every read returns all accounts, none is negative, and their total is constant (Jepsen’s bank).',
     mistakes: {
       ...STRICT,
-      lose: allowed(
-        'A lost transfer keeps the total. If all are lost, a pass lacks a transfer that was seen at another node.',
-        { always: 'no pass' },
-      ),
+      lose: noPass('A lost transfer keeps the total, but a pass requires that the last one is seen.', {
+        rarely: 'allowed',
+      }),
+      relay: allowed('A lost transfer keeps the total.'),
+      undo: {
+        ...found,
+        reason:
+          'The rollback restores only the balances that no later transfer has changed, which changes the total.',
+      },
+      stall: neverCatchesUp,
       twice: allowed('A repeated transfer keeps the total.'),
       refused: allowed('The transfer keeps the total. If all are refused, a pass lacks one that succeeded.', {
         always: 'no pass',
@@ -449,7 +469,10 @@ export const ROWS: readonly Row[] = [
       half: found,
       forget: neverSeenAfterKill,
       cut: found,
-      split: allowed('The copy of each primary has the right total.'),
+      split: noPass(
+        'The copy of each primary has the right total, but a pass requires that the second one steps down.',
+        { rarely: 'allowed' },
+      ),
     },
     alsoCorrect: ['slow'],
   },
@@ -475,7 +498,12 @@ export const ROWS: readonly Row[] = [
   {
     workload: 'consensus',
     definition: 'Only one value is ever decided, and it was proposed and not refused (Lamport, 2001).',
-    mistakes: { ...STRICT, twice: idempotent, stale: allowed('A node may learn the decision later.') },
+    mistakes: {
+      ...STRICT,
+      twice: idempotent,
+      stale: allowed('A node may learn the decision later.'),
+      stall: allowed('The definition does not require that every node learns the decision.'),
+    },
     alsoCorrect: ['slow'],
   },
   {
@@ -485,13 +513,13 @@ export const ROWS: readonly Row[] = [
     mistakes: {
       ...STRICT,
       twice: allowed('A repeated acquire only keeps others waiting until its lease ends.'),
-      refused: {
-        result: 'no pass',
-        except: { rarely: 'allowed' },
-        reason:
-          'A refused acquire only keeps others waiting until its lease ends. If all are refused, no lock can be acquired in the end.',
-      },
+      refused: noPass(
+        'A refused acquire only keeps others waiting until its lease ends. If all are refused, no lock can be acquired in the end.',
+        { rarely: 'allowed' },
+      ),
       stale: noReads,
+      stall: noReads,
+      undo: allowed('A refused acquire only keeps others waiting, and nobody has received its token.'),
       revive: allowed('A released lock that is taken again only keeps others waiting until its lease ends.'),
       half: noReads,
     },

@@ -1,8 +1,18 @@
 /** Generates docs/reference/catalog.md from the expectations, which catalog.slow.test.ts compares with real runs. */
-import { cellsOf, expectedOf, keysOf, LOAD, MAX_SEEDS, titleOf, WEAK_VARIANTS } from './cells.ts';
+import {
+  cellsOf,
+  expectedOf,
+  FIRST_RATE,
+  keysOf,
+  LOAD,
+  MAX_SEEDS,
+  timingsOf,
+  titleOf,
+  WEAK_VARIANTS,
+} from './cells.ts';
 import { ROWS, WITHOUT_ROWS, type Expected, type Row } from './expectations.ts';
 import { GAPS, isGap } from './gaps.ts';
-import { MISTAKES, TIMINGS, VARIANTS, type Mistake } from './store/mistakes.ts';
+import { LASTING, MISTAKES, TIMINGS, VARIANTS, type Mistake } from './store/mistakes.ts';
 
 const LETTERS: Readonly<Record<Expected, string>> = {
   found: 'F',
@@ -13,7 +23,9 @@ const LETTERS: Readonly<Record<Expected, string>> = {
 
 /** These mistakes apply to few workloads, so they have a small table of their own. */
 const OF_EVENTS: readonly Mistake[] = ['skip', 'repeat', 'swap'];
-const OF_DATA = keysOf(MISTAKES).filter((mistake) => !OF_EVENTS.includes(mistake));
+const OF_DATA = keysOf(MISTAKES).filter(
+  (mistake) => !OF_EVENTS.includes(mistake) && !LASTING.includes(mistake),
+);
 
 const code = (text: string): string => `\`${text}\``;
 const tableRow = (cells: readonly string[]): string => `| ${cells.join(' | ')} |`;
@@ -24,7 +36,7 @@ const bullets = (record: Readonly<Record<string, string>>): string =>
 
 /** One letter, or one for each timing if they differ. */
 function lettersOf(row: Row, mistake: Mistake): string {
-  const letters = keysOf(TIMINGS).map((timing) =>
+  const letters = timingsOf(mistake).map((timing) =>
     isGap(titleOf(row), `${mistake}, ${timing}`) ? '!' : LETTERS[expectedOf(row, mistake, timing)],
   );
   return new Set(letters).size === 1 ? (letters[0] as string) : letters.join('');
@@ -45,7 +57,8 @@ function table(mistakes: readonly Mistake[]): string {
 function reasonsOf(row: Row): string {
   const reasons = keysOf(MISTAKES).flatMap((mistake) => {
     const { result, reason } = row.mistakes[mistake];
-    const isPlain = reason === undefined || result === 'not applicable' || mistake === 'damage';
+    const isPlain =
+      reason === undefined || result === 'not applicable' || mistake === 'damage' || mistake === 'apart';
     return isPlain ? [] : [`  - ${code(mistake)}: ${reason}`];
   });
   const variants = row.alsoCorrect ? [`  - Also correct: ${row.alsoCorrect.map(code).join(', ')}.`] : [];
@@ -67,7 +80,7 @@ export function catalogPage(): string {
 <!-- \`npm run docs\` writes this page from test/catalog/. -->
 
 A pass means little unless the same test would have failed on a broken system. So every workload that stores something runs against a small
-[reference store](../../test/catalog/store/node.ts) in the simulation. The store has a primary and two backups. It is correct, and each of the
+[reference store](../../test/catalog/store/node.ts) in the simulation. The store has a primary, which it reports as its leader, and two backups. It is correct, and each of the
 generic mistakes below is a switch on it. The expected result of each cell was written down from the definition of the model before the cell was run.
 CI runs all ${cells} cells through the same engine as \`labrys test\`.
 
@@ -87,11 +100,19 @@ Three mistakes apply only to answers that are sequences of events:
 
 ${table(OF_EVENTS)}
 
+Four more mistakes last for the whole test:
+
+${table(LASTING)}
+
+Every other model that \`--model\` accepts for a workload is tested with three stores. The correct one must pass, and those with \`apart\` and
+with \`forget\` must not.
+
 ## Mistakes
 
 ${bullets(MISTAKES)}
 
 A refusal violates no model. But a key that cannot be read in the end may have lost its data, so no workload passes with \`damage\`.
+Some models allow separate copies. But a pass requires a write that was seen at another node, so no workload passes with \`apart\`.
 
 ## Timings
 
@@ -112,7 +133,8 @@ ${knownGaps()}
 
 Each test simulates ${LOAD.ms / 1000} seconds with ${LOAD.clients} clients and ${LOAD.rate} operations per second, which is a thirtieth of the operations of a test with the default options.
 Such a short test can miss a mistake, for example if a lost write is overwritten before any read. So a mistake counts as found if one of
-${MAX_SEEDS.frequent} consecutive seeds finds it, or one of ${MAX_SEEDS.rare} if it occurs rarely or only near the end. Most are found with the first seed.
+${MAX_SEEDS.frequent} consecutive seeds finds it, or one of ${MAX_SEEDS.rare} if it occurs rarely or only near the end. But a store that always loses writes, forgets or stalls must not pass with any of them.
+Most are already found by a first test with only ${FIRST_RATE} operations per second, which then suffices.
 If a cell fails, the test prints the command that repeats it. You can also try any combination in a clone:
 
 \`\`\`sh

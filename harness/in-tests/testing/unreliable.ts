@@ -1,18 +1,6 @@
 import type { Key, Operations } from 'knossos-js';
-import atomicCommit, { type TransactionState } from '../../../workloads/atomic-commit.ts';
-import broadcast from '../../../workloads/broadcast.ts';
-import consensus from '../../../workloads/consensus.ts';
-import hashSlots from '../../../workloads/hash-slots.ts';
-import listAppend from '../../../workloads/list-append.ts';
 import lock from '../../../workloads/lock.ts';
-import map from '../../../workloads/map.ts';
 import membership from '../../../workloads/membership.ts';
-import orders, { type OrderStatus } from '../../../workloads/orders.ts';
-import queue from '../../../workloads/queue.ts';
-import register from '../../../workloads/register.ts';
-import sessions from '../../../workloads/sessions.ts';
-import set from '../../../workloads/set.ts';
-import { withWorkers } from '../../../workloads/testing/job-workers.ts';
 import uniqueIds from '../../../workloads/unique-ids.ts';
 import { clientFor, NotApplied, type Call, type Client, type ClientBinding } from '../../client.ts';
 import { StateMachine } from '../../kit/state-machine.ts';
@@ -34,18 +22,6 @@ function machine(time: Time) {
   return <F extends keyof typeof methods>(f: F) =>
     ({ key, value }: Call<unknown>) =>
       methods[f](value as never, key) as ReturnType<(typeof methods)[F]>;
-}
-
-function registers() {
-  const values = new Map<Key, number>();
-  return {
-    values,
-    read: async ({ key }: Call) => values.get(key) ?? null,
-    write: async ({ key, value }: Call<number>) => void values.set(key, value),
-    delete: async ({ key }: Call) => void values.delete(key),
-    cas: async ({ key, value: [from, to] }: Call<readonly [number, number]>) =>
-      values.get(key) === from && Boolean(values.set(key, to)),
-  };
 }
 
 /** Locks without fencing tokens and leases, for a resource that accepts every use. */
@@ -80,23 +56,8 @@ const counters = new WeakMap<Time, Map<string, number>>();
 /** Until when each node is silent, in ns. */
 const silences = new WeakMap<Time, Map<string, number>>();
 
-/** Correct objects for the workloads that protocols implement. */
+/** Correct objects for the workloads that {@link IN_MEMORY} lacks. */
 const OBJECTS: readonly ClientBinding[] = [
-  objectFor(register, registers),
-  objectFor(sessions, registers),
-  objectFor(map, registers),
-  objectFor(set, (time) => {
-    const of = machine(time);
-    return { add: of('add'), read: of('set.read') };
-  }),
-  objectFor(broadcast, (time) => {
-    const of = machine(time);
-    return { broadcast: of('add'), read: of('set.read') };
-  }),
-  objectFor(queue, (time) => {
-    const of = machine(time);
-    return { enqueue: of('enqueue'), dequeue: of('dequeue') };
-  }),
   {
     ...fencedLocks,
     open: (connection) =>
@@ -111,55 +72,6 @@ const OBJECTS: readonly ClientBinding[] = [
       members,
       settled: members,
       silence: async ({ value }) => void until.set(node.name, time.now() + value * 1e6),
-    };
-  }),
-  objectFor(listAppend, (time) => ({ txn: machine(time)('txn') })),
-  objectFor(consensus, () => {
-    const { values, read } = registers();
-    return {
-      propose: async ({ key, value }) => values.get(key) ?? (values.set(key, value), value),
-      learned: read,
-    };
-  }),
-  objectFor(atomicCommit, () => {
-    const states = new Map<Key, TransactionState>();
-    const outcome = async ({ key }: Call): Promise<TransactionState> => states.get(key) ?? ['unknown', null];
-    return {
-      async transact({ key, value: [value, noVoter] }) {
-        states.set(key, noVoter === null ? ['commit', value] : ['abort', null]);
-        return noVoter === null ? 'commit' : 'abort';
-      },
-      outcome,
-      settled: outcome,
-    };
-  }),
-  objectFor(orders, () => {
-    const placed = new Map<Key, OrderStatus>();
-    const status = async ({ key }: Call): Promise<OrderStatus> => placed.get(key) ?? ['unknown', 0, 0, 0];
-    return {
-      async order({ key, value: [customer, item, quantity] }) {
-        placed.set(
-          key,
-          customer * item === 0 ? ['cancelled', 0, 0, 0] : ['confirmed', quantity, quantity, 0],
-        );
-      },
-      status,
-      settled: status,
-    };
-  }),
-  objectFor(hashSlots, () => {
-    const { values, read, write } = registers();
-    let epoch = 0;
-    return {
-      read,
-      write,
-      resize: async ({ value }) => [
-        ...(value === 'join' ? ([2, 3] as const) : ([3, 2] as const)),
-        0,
-        values.size,
-      ],
-      // Answers of different epochs cannot contradict each other.
-      owned: async () => [++epoch, ['n1', 'n2', 'n3'], []],
     };
   }),
 ];
@@ -209,8 +121,6 @@ export default kitSystem({
   name: 'unreliable',
   module: new URL('./lives.ts', import.meta.url),
   protocol,
-  // So that sessions move without tokens.
-  promises: ['linearizable'],
   options: {
     ids: { about: 'who counts the ids', default: 'shared', choices: ['shared', 'by-node'] },
     locks: { about: 'whether locks have fencing tokens', default: 'fenced', choices: ['fenced', 'plain'] },
@@ -219,8 +129,5 @@ export default kitSystem({
     'never-replicates': 'each node keeps what it is told to itself',
     forgets: 'a node begins without any data after a kill',
   },
-  clients: [...IN_MEMORY, ...OBJECTS]
-    .map(withKindOfIds)
-    .map(atNodes)
-    .map((binding) => withWorkers(binding, (node) => node === 'n1')),
+  clients: [...IN_MEMORY, ...OBJECTS].map(withKindOfIds).map(atNodes),
 });

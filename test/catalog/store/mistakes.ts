@@ -16,9 +16,16 @@ export const MISTAKES = {
   skip: 'A sequence of events or log entries lacks its first one.',
   repeat: 'A sequence of events or log entries contains its last one twice.',
   swap: 'The last two of a sequence of events or log entries are exchanged.',
+  apart: 'The nodes never replicate: each one works on its own copy.',
+  stall: 'One backup stops replicating for good, and goes on answering reads.',
+  relay: 'One backup acknowledges the writes that it should pass on to the primary, and discards them.',
+  undo: 'The primary refuses one write in three, but shows it for 300 ms before it rolls it back.',
 } as const;
 
 export type Mistake = keyof typeof MISTAKES;
+
+/** The catalog runs these mistakes only with the timing `always`. */
+export const LASTING: readonly Mistake[] = ['apart', 'stall', 'relay', 'undo'];
 
 export const TIMINGS = {
   always: 'The mistake occurs at every opportunity.',
@@ -35,6 +42,7 @@ export const VARIANTS = {
   'only-primary': 'The backups redirect every request to the primary.',
   'only-backups-read':
     'The primary redirects reads to a backup, and the backups redirect writes to the primary.',
+  sharded: 'Each key has an owner, to which the other nodes redirect its requests.',
   retries: 'The nodes refuse one request in five, and the client tries again within the same call.',
   'late-replies': 'One reply in fifty arrives after the client’s deadline.',
   'drops-token':

@@ -39,6 +39,7 @@ const SLOW_ORDER_MS = 30_000;
 const LATE_REPLY_MS = 4000;
 /** A second primary begins with data. Two stores that never had any in common can be two correct queues. */
 const MIN_ENTRIES_AT_SPLIT = 10;
+const ENTRIES_AT_STALL = 10;
 
 const protocol: Protocol<Messages> = ({ options }) => {
   const settings: MistakeSettings = {
@@ -56,7 +57,7 @@ const protocol: Protocol<Messages> = ({ options }) => {
       ]),
     );
     return {
-      start: () => host.disk.sync(),
+      start: () => node.start(),
       peer: { forward: (call) => node.answerAsPrimary(call), entriesAfter: (at) => node.entriesAfter(at) },
       client: Object.fromEntries(methods),
     };
@@ -71,6 +72,8 @@ class StoreNode {
   readonly #mistakes: Mistakes;
   readonly #nodes: readonly string[];
   readonly #primary: string;
+  /** The backup that makes the mistakes which only one backup makes. */
+  readonly #lastNode: string;
   /** The wall clock's time when the run began. */
   readonly #began: number;
   readonly #copy: Copy;
@@ -83,6 +86,7 @@ class StoreNode {
     this.#variant = variant;
     this.#nodes = [id, ...peers].toSorted();
     this.#primary = this.#nodes[0] as string;
+    this.#lastNode = this.#nodes.at(-1) as string;
     const starts = disk.list<number>('starts');
     const restarts = starts.items.length;
     starts.push(clock.wall());
@@ -95,6 +99,12 @@ class StoreNode {
 
   get #now(): number {
     return this.#host.clock.wall() - this.#began;
+  }
+
+  /** A backup reports no role until it acts as a primary, as in many simple systems. */
+  async start(): Promise<void> {
+    if (this.#host.id === this.#primary) this.#host.report({ role: 'leader' });
+    await this.#host.disk.sync();
   }
 
   /** Answer the request of a client. */
@@ -114,9 +124,13 @@ class StoreNode {
     const mistakes = this.#mistakes;
     const { changes, ...answer } = this.#execute(call, this.#copy);
     const hasEffect = changes.some(isEffective);
-    if (!(hasEffect && mistakes.occurs('lose'))) this.#commit(changes);
+    const isLost =
+      hasEffect && (mistakes.occurs('lose') || (call.node === this.#lastNode && mistakes.occurs('relay')));
+    if (!isLost) this.#commit(changes);
     if (hasEffect) this.#makeMistakesAfterWrite(call, changes);
-    const isRefused = hasEffect && mistakes.occurs('refused');
+    const isUndone = hasEffect && mistakes.occurs('undo') && this.#host.random.below(3) === 0;
+    if (isUndone) this.#host.clock.after(DELAY_MS, () => this.#undo(changes));
+    const isRefused = isUndone || (hasEffect && mistakes.occurs('refused'));
     // Reads wait as well, because a crash must not lose what a client has seen.
     await this.#host.disk.sync();
     if (isRefused) throw new NotApplied('the write was refused');
@@ -131,7 +145,7 @@ class StoreNode {
 
   async #answer(call: Call): Promise<Answer> {
     const host = this.#host;
-    if (host.id === this.#primary) return this.answerAsPrimary(call);
+    if (host.id === this.#primary || this.#mistakes.occurs('apart')) return this.answerAsPrimary(call);
     const splitCopy = this.#mistakes.has('split') ? await this.#copyOfSecondPrimary() : undefined;
     if (splitCopy) {
       const { changes, ...answer } = this.#execute(call, splitCopy);
@@ -187,6 +201,14 @@ class StoreNode {
     }
   }
 
+  /** Fields that were changed again meanwhile keep their values. */
+  #undo(changes: readonly Change[]): void {
+    const current = changes.filter(
+      ({ key, field, value }) => (this.#copy.fields(key).get(field) ?? null) === value,
+    );
+    this.#commit(current.map((change) => ({ ...change, before: change.value, value: change.before })));
+  }
+
   /** Damage any key, however old, until half of them are damaged. */
   #damageKey(): void {
     const damaged = this.#copy.fields(DAMAGED);
@@ -198,9 +220,11 @@ class StoreNode {
 
   /** Returns nothing while this node is an ordinary backup. When a split ends, the writes of the second primary are lost. */
   async #copyOfSecondPrimary(): Promise<Copy | undefined> {
-    if (this.#host.id !== this.#nodes.at(-1)) return undefined;
+    if (this.#host.id !== this.#lastNode) return undefined;
     if (this.#splitCopy === undefined) await this.#catchUp(0);
     const isSplit = this.#copy.log.length >= MIN_ENTRIES_AT_SPLIT && this.#mistakes.occurs('split', DELAY_MS);
+    if (isSplit !== (this.#splitCopy !== undefined))
+      this.#host.report({ role: isSplit ? 'leader' : 'backup' });
     this.#splitCopy = isSplit ? (this.#splitCopy ?? new Copy(this.#copy.log)) : undefined;
     return this.#splitCopy;
   }
@@ -219,8 +243,10 @@ class StoreNode {
     const entries = await this.#host.call(this.#primary, 'entriesAfter', position).catch(() => {
       throw new NotApplied('the primary does not answer');
     });
+    const isStalled = this.#host.id === this.#lastNode && this.#mistakes.occurs('stall');
+    const end = isStalled ? ENTRIES_AT_STALL - position : undefined;
     // Another request may have applied some of them meanwhile.
-    for (const entry of entries.slice(copy.log.length - position))
+    for (const entry of entries.slice(copy.log.length - position, end))
       if (entry.time <= this.#now - lagMs) copy.apply(entry);
   }
 
@@ -228,6 +254,11 @@ class StoreNode {
   #withPosition({ workload }: Call, answer: Answer): Answer {
     const needsToken = this.#variant === 'drops-token' && workload !== 'watch';
     return needsToken ? { ...answer, token: this.#copy.log.length } : answer;
+  }
+
+  #ownerOf(key: Key): string {
+    const name = String(key);
+    return this.#nodes[(name.codePointAt(name.length - 1) ?? 0) % this.#nodes.length] as string;
   }
 
   /** Refuse or redirect a request, as the unusual variants do. */
@@ -240,6 +271,8 @@ class StoreNode {
       throw new NotApplied(`${id} is a backup`, this.#primary);
     if (isPrimary && variant === 'only-backups-read' && isReadOnly(call))
       throw new NotApplied('the primary answers no reads', peers[random.below(peers.length)]);
+    if (variant === 'sharded' && this.#ownerOf(call.key) !== id)
+      throw new NotApplied(`${id} does not own the key`, this.#ownerOf(call.key));
     if (variant === 'retries' && random.below(5) === 0) throw new NotApplied(`${id} is busy`);
     if (variant === 'drops-token' && call.token !== undefined && isReadOnly(call) && random.below(5) === 0)
       throw new NotApplied(TOKEN_REFUSED);

@@ -40,6 +40,7 @@ export default kitSystem({
   about: 'a primary with backups that serves every workload, and makes generic mistakes on request',
   module: new URL('./node.ts', import.meta.url),
   protocol,
+  hasLeader: true,
   fixedLeader: true,
   options: {
     mistakes: { about: `mistakes, separated by commas: ${Object.keys(MISTAKES).join(', ')}`, default: '' },
