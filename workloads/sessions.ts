@@ -12,7 +12,6 @@ import type { Invocation, Observation, OperationGenerator, Turn, Workload } from
 import { agreedReads, ObservedRegisters } from './shared/agreed-reads.ts';
 import { MAX_TRIES } from './shared/final-reads.ts';
 import { Joins } from './shared/joins.ts';
-import { hasOneNodePerKey } from './shared/kept-writes.ts';
 import { milliseconds, numberFrom, wholeNumber } from './shared/options.ts';
 import { keyName, RotatingKeys } from './shared/rotating-keys.ts';
 import { sessionsMet, sessionsMoved } from './shared/session-evidence.ts';
@@ -76,7 +75,7 @@ const REPLAYED_KEYS = Array.from({ length: 50 }, (_, i) => keyName(i));
 const DELETE_SHARE = 0.3;
 /** Of the scripts of brief sessions. */
 const JOIN_SHARE = 0.8;
-/** A read tests a guarantee mostly if its session has used the key at another node. A hundred operations have about ten such reads. */
+/** A read tests a guarantee mostly if its session has used the key before. A hundred operations have about ten such reads. */
 const MIN_REVISITS = 20;
 
 const workload: Workload<SessionOps, SessionsOptions> = {
@@ -111,8 +110,7 @@ const workload: Workload<SessionOps, SessionsOptions> = {
     'a session read a key that it had written': readOwnKey,
     ...((!sticky || ownKeys) && sessionsMoved(size)),
     ...(!ownKeys && sessionsMet(size)),
-    [`${MIN_REVISITS} reads returned to a key that their session had used${sticky ? '' : ' at another node'}`]:
-      (history) => revisitedKeys(history, !sticky && !hasOneNodePerKey(history)),
+    [`${MIN_REVISITS} reads returned to a key that their session had used`]: revisitedKeys,
   }),
 };
 
@@ -253,9 +251,9 @@ class Chains implements OperationGenerator<SessionOps> {
     const isBlind = random.fraction() < 0.5;
     const first = isBlind ? write(this.#unusedKey(), afterwards) : { ...this.#update(random), afterwards };
     if (isBlind) this.#latestUnused.set(node, first.key);
-    // Read your writes, or monotonic writes.
-    const second = random.fraction() < 0.4 ? read(first.key) : update;
-    return isBlind ? [first, second] : [read(first.key, 'stay'), first, second];
+    // Read your writes, or monotonic writes. The second read finds an answer that has weakened the session's token.
+    const later = random.fraction() < 0.4 ? [read(first.key, 'move'), read(first.key)] : [update];
+    return isBlind ? [first, ...later] : [read(first.key, 'stay'), first, ...later];
   }
 
   /**
@@ -327,19 +325,15 @@ function readOwnKey(history: History<SessionOps>): boolean {
   return false;
 }
 
-/**
- * Whether enough reads were of a key that their session had written or found, and at another node if `mustMove`. Reads after the last
- * write do not count, because they find the nodes at rest.
- */
-function revisitedKeys(history: History<SessionOps>, mustMove: boolean): boolean {
-  const lastNodes = new Map<string, string | undefined>();
+/** Whether enough reads were of a key that their session had written or found. Reads after the last write find the nodes at rest. */
+function revisitedKeys(history: History<SessionOps>): boolean {
+  const used = new Set<string>();
   let revisits = 0;
-  for (const { f, key, session, node, outcome, output } of history) {
+  for (const { f, key, session, outcome, output } of history) {
     if (f === 'write' && revisits >= MIN_REVISITS) return true;
     if (outcome !== 'ok') continue;
-    const use = `${session} ${key}`;
-    if (f === 'read' && lastNodes.has(use) && !(mustMove && lastNodes.get(use) === node)) revisits++;
-    if (f !== 'read' || output !== null) lastNodes.set(use, node);
+    if (f === 'read' && used.has(`${session} ${key}`)) revisits++;
+    if (f !== 'read' || output !== null) used.add(`${session} ${key}`);
   }
   return false;
 }
