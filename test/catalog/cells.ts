@@ -110,9 +110,7 @@ function seedsFor({ expected, timing }: Cell): readonly [least: number, most: nu
   return [1, timing === 'rarely' || timing === 'near-end' ? MAX_SEEDS.rare : MAX_SEEDS.frequent];
 }
 
-/**
- * Run the tests of a cell. Returns nothing if they have the expected result, and otherwise a run that shows the difference.
- */
+/** Run the tests of a cell. Returns nothing if they have the expected result, and otherwise a run that shows the difference. */
 export async function disagreementOf(cell: Cell, firstSeed: number): Promise<Run | undefined> {
   if (
     cell.expected === 'found' &&

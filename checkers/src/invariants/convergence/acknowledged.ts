@@ -63,13 +63,22 @@ export function countElements(
  */
 function elementAnomalies(history: History, replicas: Replicas): Anomaly[] {
   const { updates, allReads, finalReads, lastUpdate } = replicas;
-  if (finalReads.size === 0) return [];
   const updatesOf = groupBy(updates, (row) => canonical(updateValue(history, row)));
   const found = readsByElement(history, finalReads.values());
+  const vanished = readsByElement(history, allReads, (each) => !updatesOf.has(each) && !found.has(each));
+  const anomalies = Array.from(vanished, ([element, [row]]): Anomaly => {
+    const read = history.operation(row);
+    const what = `${replicaOf(history, row)} returned ${element}${keyPhrase(read, 'in')}${atTime(read.returnTime)}`;
+    return anomaly(
+      'unexpected',
+      [history.operation(lastUpdate), read],
+      `${what}, which no client had added.`,
+    );
+  });
+  if (finalReads.size === 0) return anomalies;
   const reads = [...finalReads.values()].map((row) => history.operation(row));
   const nodes = joinNames([...finalReads.keys()]);
   const isAcknowledged = (row: number): boolean => history.outcome[row] === OK;
-  const anomalies: Anomaly[] = [];
   const report = (one: Anomaly, element: string): void =>
     void anomalies.push(
       anomalies.length < EXPLAINED_PER_KIND ? withElementStates(one, history, element) : one,
@@ -115,12 +124,6 @@ function elementAnomalies(history: History, replicas: Replicas): Anomaly[] {
         `${what}.`,
       ),
     );
-  }
-  const vanished = readsByElement(history, allReads, (each) => !updatesOf.has(each) && !found.has(each));
-  for (const [element, [row]] of vanished) {
-    const read = history.operation(row);
-    const what = `${replicaOf(history, row)} returned ${element}${keyPhrase(read, 'in')}${atTime(read.returnTime)}`;
-    anomalies.push(anomaly('unexpected', [read], `${what}, which no client had added.`));
   }
   return anomalies;
 }

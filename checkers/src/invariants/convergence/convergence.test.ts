@@ -46,7 +46,7 @@ describe('a picture of each anomaly:', () => {
         n1  |─ add 1 ─|  |─ add 2 ─✗  |─ read → [1,2] ─|  |─ read → [1] ─|
         n2                                                |─ read → [1] ─|`,
       found: [
-        ['unexpected', [2], expect.stringMatching(/^n1 returned 2 at .*, which no client had added\.$/)],
+        ['unexpected', [0, 2], expect.stringMatching(/^n1 returned 2 at .*, which no client had added\.$/)],
       ],
     },
     {
