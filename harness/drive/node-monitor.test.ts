@@ -143,16 +143,25 @@ async function afterLeaders(how: 'polled' | 'reported', periods: readonly (reado
   let report: Parameters<NonNullable<Cluster['watchRoles']>>[0] | undefined;
   const { monitor, time, nodes, during, marks } = monitored({
     leaders: async (asked) => asked.flatMap(({ name }) => (leading.includes(name) ? { node: name } : [])),
-    ...(how === 'reported' && { watchRoles: (onRole) => ((report = onRole), () => {}) }),
+    ...(how === 'reported' && {
+      watchRoles: (onRole) => {
+        // Only the leaders have a role at first.
+        for (const name of leading) onRole(name, 'leader', undefined);
+        report = onRole;
+        return () => {};
+      },
+    }),
   });
   await during(async () => {
     for (leading of periods) {
-      for (const { name } of nodes) report?.(name, leading.includes(name) ? 'leader' : 'follower', undefined);
+      if (leading !== periods[0])
+        for (const { name } of nodes)
+          report?.(name, leading.includes(name) ? 'leader' : 'follower', undefined);
       await time.sleep(1000);
     }
   });
   return {
-    beganWithSeveral: monitor.beganWithSeveralLeaders,
+    beganWithSeveral: monitor.firstLeaders.length > 1,
     hasChanged: monitor.hasLeaderChanged,
     first: nodes.filter(({ name }) => monitor.isFirstLeader(name)).map(({ name }) => name),
     now: (await time.run(() => monitor.leaders(signal))).map(({ node }) => node),
@@ -176,7 +185,7 @@ test.each([
 test('a node that names another one as the leader has not begun as a leader itself', async () => {
   const { monitor, time, during } = monitored({ leaders: async () => [{ node: 'n1' }] });
   await during(() => time.sleep(500));
-  expect(monitor.beganWithSeveralLeaders).toBe(false);
+  expect(monitor.firstLeaders).toEqual(['n1']);
 });
 
 test('a reported leader counts only while it runs', async () => {
