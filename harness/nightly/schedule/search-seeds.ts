@@ -70,8 +70,8 @@ export class Search {
   async recordIfNew({ verdict, signatures }: Tried, record: () => Promise<boolean>): Promise<boolean> {
     const kinds = verdict === 'could-not-run' ? [verdict] : signatures;
     for (;;) {
-      const earlier = kinds.map((kind) => this.#recorded.get(kind));
-      if (earlier.includes(undefined)) break;
+      const earlier = kinds.flatMap((kind) => this.#recorded.get(kind) ?? []);
+      if (earlier.length < kinds.length) break;
       if ((await Promise.all(earlier)).every(Boolean)) return true;
     }
     const recording = record().then((isReal) => {
