@@ -8,7 +8,7 @@ const segmentPath = (number) => `${DATA}/log-${number}`;
 const RECORDS_PER_SNAPSHOT = 200;
 
 /** The latest durable entry of each key. An entry is `{ key, value, counter, writer }`, and the last two are its version. */
-export const entries = new Map();
+const entries = new Map();
 
 export const isNewer = (entry, other) =>
   entry.counter > other.counter || (entry.counter === other.counter && entry.writer > other.writer);

@@ -13,7 +13,7 @@ export const swarmTarget = ({ hasVirtualTime, killLosesUnsyncedData }: RuntimeTr
  * One of the tests that together have every supported kind of plain fault. The kinds are sorted by their weights, which puts the most
  * basic ones first, and are divided evenly among the parts.
  */
-export interface TourPart {
+interface TourPart {
   /** Counted from 0. */
   readonly part: number;
   readonly parts: number;
