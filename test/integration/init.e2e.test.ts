@@ -75,9 +75,11 @@ test('without its bug, a template passes a swarm and a night', { timeout: 600_00
     const { stdout } = await labrysInProcess('init', kind, '--to', join(folder.path, kind), '--json');
     const [, , , system = '', ...options] = (JSON.parse(stdout) as Written).passes.split(' ');
     const swarm = ['--runtime', 'sim', '--nemesis', 'swarm', '--time', '10s', '--seed', '1'];
-    expect(await labrysInProcess('test', system, ...swarm, ...results)).toMatchObject({ code: 0 });
+    const searched = await labrys('test', system, ...swarm, ...results);
+    expect(searched.code, searched.stdout + searched.stderr).toBe(0);
     lines.push([system, ...options, '--time', '5s'].join(' '));
   }
   // A night adds outages, which kill each node.
-  expect(await labrys('nightly', ...lines, ...results)).toMatchObject({ code: 0 });
+  const night = await labrys('nightly', ...lines, ...results);
+  expect(night.code, night.stdout + night.stderr).toBe(0);
 });
