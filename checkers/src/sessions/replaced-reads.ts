@@ -10,7 +10,8 @@
  *   session B at n2                               |─ read → 1 ─|      violates read your writes
  * ```
  *
- * A compare-and-set, or a transaction that reads the key first, is also ordered after the value that it has read.
+ * A compare-and-set, or a transaction that reads the key first, is also ordered after the value that it has read. Only this rule
+ * applies to operations whose node is not recorded.
  * `convergence` assumes the same order. Writes at different nodes remain concurrent, even if one ended before the other began.
  */
 import { readPhrase, writePhrase } from '../causal/chain/phrases.ts';
@@ -42,7 +43,7 @@ interface Replacement {
 
 /**
  * For each of the two guarantees, the reads of registers all of whose possible sources were replaced by a write that the session must
- * know. Nothing is found unless the history names its nodes. Takes time in the number of steps times the number of nodes, and for each
+ * know. Takes time in the number of steps times the number of nodes, and for each
  * read that is found, in the number of its sources.
  */
 export function replacedReads(
@@ -51,7 +52,7 @@ export function replacedReads(
 ): Readonly<Record<KnowingGuarantee, WrongReads>> {
   const none = (): { count: number; examples: Anomaly[] } => ({ count: 0, examples: [] });
   const found = { 'read your writes': none(), 'monotonic reads': none() };
-  if (!txns.timed || nodes.length === 0) return found;
+  if (!txns.timed || (nodes.length === 0 && !writesAfterReading(txns))) return found;
   const open = new OpenReads(txns);
   const byKey = grouped(open.txns.keys.length, (add) => {
     const { start, kind, key, outcome } = open.txns;
@@ -65,6 +66,14 @@ export function replacedReads(
         found[guarantee].examples.push(replacedRead(open, nodes, guarantee, read, replacements));
     });
   return found;
+}
+
+/** Whether some transaction writes a key right after it has read it, as a compare-and-set does. */
+function writesAfterReading({ length, start, kind, key }: Transactions): boolean {
+  for (let t = 0; t < length; t++)
+    for (let m = start[t] + 1; m < start[t + 1]; m++)
+      if (kind[m] === WRITE && kind[m - 1] === READ && key[m] === key[m - 1]) return true;
+  return false;
 }
 
 /** The successful reads and writes of one key. All numbers of reads and writes are those of steps. */
@@ -111,7 +120,6 @@ class Register {
   /** Of the writes at one node, only the one that began last is kept. It has replaced the most. */
   #remember(all: Known[], known: Known): void {
     const node = this.#nodeOf(known.write);
-    if (node < 0) return;
     const i = all.findIndex(({ write }) => this.#nodeOf(write) === node);
     if (i < 0) all.push(known);
     else if (this.#callOf(all[i].write) <= this.#callOf(known.write)) all[i] = known;
@@ -138,13 +146,13 @@ class Register {
 
   #replacement(source: number, by: Known): Replacement | undefined {
     const [node, call] = [this.#nodeOf(by.write), this.#callOf(by.write)];
-    if (source === INITIAL || (this.#nodeOf(source) === node && this.#returnOf(source) < call))
-      return { source, by };
+    const isAcknowledgedThere = (): boolean => this.#nodeOf(source) === node && this.#returnOf(source) < call;
+    if (node >= 0 && (source === INITIAL || isAcknowledgedThere())) return { source, by };
     const { transactionOf, certain, txns } = this.#open;
     for (let m = txns.start[transactionOf[by.write]]; m < by.write; m++)
       if (txns.kind[m] === READ && certain[m] === source && txns.outcome[transactionOf[m]] === OK)
         return { source, by, shownBy: m };
-    const shownBy = this.#shownBy(source, node);
+    const shownBy = node < 0 ? undefined : this.#shownBy(source, node);
     if (shownBy === undefined || this.#returnOf(shownBy) > call) return undefined;
     // If the last writer wins by clocks that disagree, a write may lose at its own node. That wrongs only its own session.
     const counts = by.through === by.write || this.#shownBy(by.write, node) !== undefined;
@@ -183,7 +191,7 @@ function replacedRead(
   const idOf = (m: number): number => txns.operation[transactionOf[m]];
   const sessionOf = (m: number): number => txns.processes[txns.process[transactionOf[m]]];
   const { source, by, shownBy } = replacements.find((each) => each.source >= 0) ?? replacements[0];
-  const node = nodes[nodeOf(txns, transactionOf[by.write])];
+  const node = nodes[nodeOf(txns, transactionOf[by.write])] ?? 'the store';
   const knowledge =
     by.through === by.write
       ? `it had ${writePhrase(txns, by.write, 'written')}`

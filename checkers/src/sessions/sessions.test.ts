@@ -132,6 +132,19 @@ test('a compare-and-set follows the value that it has replaced, whichever node h
   expect(verdictsOfAllModels(history)[SESSION_MODELS.indexOf('monotonic-reads')].valid).toBe(false);
 });
 
+test('a compare-and-set also follows the value that it has replaced if the history names no nodes', () => {
+  const verdictAfter = (last: number): Verdict =>
+    sessions({ guarantees: ['monotonic reads'] }).check(
+      historyFromPicture(`
+        A |─ write 1 ─|
+        B               |─ cas [1,2] → true ─|
+        C                                      |─ read → 2 ─| |─ read → ${last} ─|`),
+      unlimited(),
+    ) as Verdict;
+  expect(verdictAfter(1).anomalies).toMatchObject([{ kind: 'monotonic reads', operations: [0, 1, 2, 3] }]);
+  expect(verdictAfter(2).valid).toBe(true);
+});
+
 test('every read of a value that a node has replaced is counted', () => {
   const text = 'A w x 1 n1, B w x 2 n1, B r x 1 n2, B w y 3 n1, B r y - n2, B r x 1 n3, B r x 2 n1';
   expect(verdictOn(text, ['read your writes']).extents).toMatchObject([{ affected: 3, total: 4 }]);
