@@ -1,9 +1,10 @@
 import type { History } from '../../history.ts';
 import { canonical } from '../../history/values.ts';
-import { elementsOf, updateValue, isRemoval } from './contents.ts';
+import { addsInteger, elementsOf, updateValue, isRemoval, valueOf } from './contents.ts';
 import type { Anomaly, CheckContext, Verdict } from '../../checker.ts';
 import { OK } from '../../history/outcome-codes.ts';
 import { counterBounds } from '../counter-bounds/counter-bounds.ts';
+import { amountOf } from '../../linearizable/models/counter.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { withElementStates } from '../../linearizable/possible-states.ts';
 import { groupBy } from '../../tools/groups.ts';
@@ -22,15 +23,17 @@ export function judgeFinalReads(
   context: CheckContext,
 ): Pick<Verdict, 'anomalies' | 'unseen'> {
   if (replicas.kind === 'set') return { anomalies: elementAnomalies(history, replicas) };
-  if (replicas.kind === 'list')
-    return { anomalies: [...elementAnomalies(history, replicas), ...duplicates(history, replicas)] };
+  if (replicas.kind === 'list') {
+    const anomalies = [...elementAnomalies(history, replicas), ...duplicates(history, replicas)];
+    return { anomalies: anomalies.length > 0 ? anomalies : reorderedAppends(history, replicas) };
+  }
   if (replicas.kind === 'register') return { anomalies: registerAnomalies(history, replicas) };
   const rows = Int32Array.from([...replicas.updates, ...replicas.finalReads.values()]).sort();
   const { anomalies, unseen } = withOriginalIds(
     counterBounds().check(select(history, rows), context) as Verdict,
     rows,
   );
-  return { anomalies, unseen };
+  return { anomalies: anomalies.length > 0 ? anomalies : impossibleSums(history, replicas), unseen };
 }
 
 /** The number of acknowledged elements of a set or list, of those that some node lacked in the end, and of all found. */
@@ -139,6 +142,54 @@ function duplicates(history: History, { updates, finalReads }: Replicas): Anomal
       const what = `In the end ${replicaOf(history, row)} had ${copies.length} copies of ${element}${keyPhrase(read, 'in')}`;
       return [anomaly('duplicated', [read, ...others], `${what}, although it was not appended that often.`)];
     }
+  return [];
+}
+
+/** The first two elements that a list has in the end in another order than that in which one node acknowledged their only appends. */
+function reorderedAppends(history: History, { updates, finalReads }: Replicas): Anomaly[] {
+  const updatesOf = groupBy(updates, (row) => canonical(updateValue(history, row)));
+  for (const row of finalReads.values()) {
+    /** For each node, the append that began last among those of the elements so far. */
+    const latest = new Map<string, number>();
+    for (const element of elementsOf(history, row)) {
+      const [append, ...others] = updatesOf.get(element) ?? [];
+      if (append === undefined || others.length > 0 || history.outcome[append] !== OK) continue;
+      const node = replicaOf(history, append);
+      const ahead = latest.get(node);
+      if (ahead === undefined || history.call[ahead] < history.call[append]) latest.set(node, append);
+      else if (history.return[append] < history.call[ahead]) {
+        const [read, first, second] = [row, append, ahead].map((id) => history.operation(id));
+        const what = `In the end ${replicaOf(history, row)} had ${print(second.input)} before ${print(first.input)}${keyPhrase(read, 'in')}`;
+        const why = `the append of ${print(second.input)} at ${node} began after that of ${print(first.input)} had been acknowledged there`;
+        return [anomaly('reordered', [read, first, second], `${what}, although ${why}.`)];
+      }
+    }
+  }
+  return [];
+}
+
+/** With more additions of unknown outcome, their sums leave hardly any gaps. There are at most 2¹² sums. */
+const MOST_UNKNOWN_ADDITIONS = 12;
+
+/** The first final read of a counter that is not the sum of all acknowledged additions and some of those with an unknown outcome. */
+function impossibleSums(history: History, { updates, finalReads }: Replicas): Anomaly[] {
+  const amount = (row: number): number => amountOf('add', updateValue(history, row));
+  const unknown = updates.filter((row) => history.outcome[row] !== OK);
+  if (unknown.length === 0 || unknown.length > MOST_UNKNOWN_ADDITIONS) return [];
+  if (!Number.isSafeInteger(updates.reduce((sum, row) => sum + Math.abs(amount(row)), 0))) return [];
+  if (!updates.every((row) => addsInteger(history, row))) return [];
+  const acknowledged = updates.reduce((sum, row) => sum + (history.outcome[row] === OK ? amount(row) : 0), 0);
+  const sums = new Set([acknowledged]);
+  for (const row of unknown) for (const sum of Array.from(sums)) sums.add(sum + amount(row));
+  for (const row of finalReads.values()) {
+    const value = valueOf(history, row) ?? 0;
+    if (typeof value !== 'number' || sums.has(value)) continue;
+    const [read, ...additions] = [row, ...updates].map((id) => history.operation(id));
+    const what = `In the end ${replicaOf(history, row)} had ${value}${keyPhrase(read, 'in')}`;
+    const why =
+      'no choice of the additions with an unknown outcome gives that sum with the acknowledged ones';
+    return [{ ...anomaly('impossible sum', [read, ...additions], `${what}, but ${why}.`), impossible: row }];
+  }
   return [];
 }
 

@@ -119,3 +119,8 @@ export function updateValue(history: History, row: number): unknown {
 export function isRemoval(history: History, row: number): boolean {
   return history.names[history.f[row]] === 'remove';
 }
+
+/** Whether an update adds a whole number, or 1 by default. Sums of other numbers depend on the order of their terms. */
+export function addsInteger(history: History, row: number): boolean {
+  return history.names[history.f[row]] === 'add' && Number.isSafeInteger(updateValue(history, row) ?? 1);
+}

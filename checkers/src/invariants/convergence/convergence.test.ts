@@ -136,6 +136,36 @@ describe('a picture of each anomaly:', () => {
   });
 });
 
+test.each([
+  ['unexpected', 'add 1', 'read → «[1,9]/[]»', 'add 2', 'read → [1,2]'],
+  ['unexpected', 'write 1', 'read → «7/1»', 'write 2', 'read → 2'],
+  ['unexpected', 'write 1', 'read → «2/∅»', 'write 2', 'read → 2'],
+  ['unexpected', 'write 1', 'write 3 ─«✗/?»', 'read → 3', 'write 2', 'read → 2'],
+  ['unexpected', '«write 1/read → 0»', 'read → 0', 'write 2', 'read → 2'],
+  ['unexpected', 'add 2', 'read → «1/0»', 'add 2', 'read → 4'],
+  ['impossible sum', 'add 2', 'add 2 ─?', 'read → «3/4»'],
+  ['impossible sum', 'add 1', 'add 2', 'add 4 ─?', 'read → «5/7»'],
+  ['reordered', 'append 1', 'append 2', 'read → «[2,1]/[1,2]»'],
+  ['reordered', 'append 1«/ ─?»', 'append 2', 'read → [2,1]'],
+])('%s: %s, %s, %s, and its correct twin', (kind, ...operations) => {
+  const kindsWith = (choice: string): string[] => {
+    const bars = operations.map((each) => `|─ ${each.replace(/«(.*)\/(.*)»/, choice)}`);
+    const line = bars.map((bar) => (/[?✗]$/.test(bar) ? bar : `${bar} ─|`)).join(' ');
+    const history = historyFromPicture(`n1 ${line}`);
+    const { valid, anomalies } = convergence().check(history, { ...unlimited(), nodes: ['n1'] }) as Verdict;
+    expect(valid).not.toBe('unknown');
+    return anomalies.map((one) => one.kind);
+  };
+  expect([kindsWith('$1'), kindsWith('$2')]).toEqual([[kind], []]);
+});
+
+test('appends at different nodes may end in any order', () => {
+  const history = historyFromPicture(`
+    n1 |─ append 1 ─|                |─ read → [2,1] ─|
+    n2                |─ append 2 ─| |─ read → [2,1] ─|`);
+  expect(checkWithCounterexamples(convergence(), history).valid).toBe(true);
+});
+
 test('the time until every read has a broadcast ends with the last read without it', () => {
   const history = historyFromPicture(`
     n1  |─ broadcast 1 ─|  |─ read → [1] ─|  |─ broadcast 2 ─|  |─ read → [1,2] ─|

@@ -10,8 +10,9 @@ import { canonical } from '../../history/values.ts';
 import { duration, keyPhrase } from '../../phrases.ts';
 import { judgeFinalReads, countElements, deliveryTimes } from './acknowledged.ts';
 import { Comparison, elementsOf, updateValue } from './contents.ts';
+import { unexplainedRead } from './earlier-reads.ts';
 import { readableNodes, replicaOf, replicasOf, withReadsFrom, type Replicas } from './replicas.ts';
-import { verdictFrom, anomaly, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
+import { verdictFrom, anomaly, examplesOf, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { isMissing, UPDATE } from '../../forms.ts';
 import { CAS_REGISTER } from '../../linearizable/models/register.ts';
@@ -41,8 +42,10 @@ export interface ConvergenceOptions {
  * The kind of an object follows from its operations: `write`, `cas` and `delete` are for registers, which hold null at first and after
  * a delete; `add` with reads of arrays for sets (also `broadcast` and `remove`); `append` for lists; `add` with reads of numbers
  * for counters. A register must end with a value that was written, and not overwritten or deleted by an update that had seen it
- * (see {@link findOverwriting}). The same holds for the presence of each element of a set or list. A counter must end within its
- * bounds. An update of unknown outcome may take effect at any time, also between two reads. Almost linear in the size of the results.
+ * (see {@link findOverwriting}). The same holds for the presence of each element of a set or list. A list keeps the order in which one node
+ * acknowledged appends. A counter must end with a sum that includes every acknowledged addition. Earlier reads may be stale, but must not
+ * return what was never written. An update of unknown outcome may take effect at any time, also between two reads. Almost linear in the
+ * size of the results.
  */
 export function convergence({ withinMs = 0 }: ConvergenceOptions = {}): Checker {
   if (!(withinMs >= 0))
@@ -66,6 +69,8 @@ export function convergence({ withinMs = 0 }: ConvergenceOptions = {}): Checker 
 const EFFECTS_ON_KEYS = {
   resurrected: 'ended with data that had been deleted',
   duplicated: 'ended with a duplicated element',
+  reordered: 'ended with elements in the wrong order',
+  'impossible sum': 'ended with an impossible sum',
   lost: 'ended without an acknowledged write',
   unexpected: 'ended with a value that had never been written',
 };
@@ -84,6 +89,7 @@ function check(history: History, withinMs: number, context: CheckContext): Verdi
   };
   const keysWith = new Map<string, number>();
   const unread: string[] = [];
+  const unexplained: Anomaly[] = [];
   let mixed: string | undefined;
   const unseen: Extent[] = [];
   const delivery: number[] = [];
@@ -115,18 +121,22 @@ function check(history: History, withinMs: number, context: CheckContext): Verdi
     for (const [row, other] of pairs) report(divergence(history, replicas, row, other));
     for (const found of finalReads.anomalies) report(found);
     for (const kind of new Set(finalReads.anomalies.map((found) => found.kind)))
-      if (replicas.kind === 'register' || kind === 'resurrected' || kind === 'duplicated')
+      if (replicas.kind === 'register' || (kind !== 'lost' && kind !== 'unexpected'))
         keysWith.set(kind, (keysWith.get(kind) ?? 0) + 1);
     if (finalReads.unseen) unseen.push(finalReads.unseen);
+    const earlier = anomalies.length === 0 ? unexplainedRead(history, rows, all) : undefined;
+    if (earlier) unexplained.push(earlier);
 
     if (pairs.length > 0) continue;
     const { least, most } = timeToConverge(history, replicas, comparison);
     time.least = Math.max(time.least, least);
     time.most = Math.max(time.most, most);
   }
+  // A wrong end state is the more serious result, so earlier reads are reported only without one.
+  if (anomalies.length > 0) unexplained.length = 0;
   const ms = (nanoseconds: number): number => Math.round(nanoseconds / 1e5) / 10;
   return verdictFrom('convergence', {
-    anomalies,
+    anomalies: [...anomalies, ...examplesOf(unexplained)],
     reason: mixed ?? missingEvidence(counts, unread, context.nodes?.length === 1),
     disproves: ['linearizable', 'convergence'],
     unseen: unseen.length > 0 ? sumOf(unseen) : undefined,
@@ -149,6 +159,13 @@ function check(history: History, withinMs: number, context: CheckContext): Verdi
       ),
       ...Object.entries(EFFECTS_ON_KEYS).flatMap(([kind, effect]) =>
         extent(keysWith.get(kind) ?? 0, counts.keys, 'keys', effect, kind),
+      ),
+      ...extent(
+        unexplained.length,
+        counts.keys,
+        'keys',
+        'showed a value that had not been written',
+        'unexpected',
       ),
     ].map((one) => ({ ...one, comparesNodes: true })),
     facts: {

@@ -69,11 +69,27 @@ function historyOf(steps: readonly Step[], last: number | null, { update, output
   return tabulate(ordered.map((event, index) => ({ ...event, index }) as HistoryEvent)).history;
 }
 
+const valueOf = ({ f, input, output }: Operation): unknown =>
+  f === 'remove' ? null : (([f === 'read' ? output : input].flat()[0] as unknown) ?? null);
+
+/** Whether each read returned nothing, a value whose update had begun, or one that can have been there from the beginning. */
+function readsAreExplained(history: History): boolean {
+  const updates = [...history].filter(({ f }) => f !== 'read');
+  const reads = [...history].filter(({ f, outcome }) => f === 'read' && outcome === 'ok');
+  const isEarly = (read: Operation): boolean =>
+    !updates.some((update) => update.outcome === 'ok' && update.return < read.call);
+  return reads.every((read) => {
+    const writes = updates.filter((update) => valueOf(update) === valueOf(read));
+    if (valueOf(read) === null) return true;
+    return writes.length === 0
+      ? reads.some((other) => valueOf(other) === valueOf(read) && isEarly(other))
+      : writes.some((write) => write.outcome !== 'fail' && write.call < read.return);
+  });
+}
+
 /** The definition, for each pair of operations. */
 function mayEndWith(history: History, last: number | null): boolean {
   const all = [...history];
-  const valueOf = ({ f, input, output }: Operation): unknown =>
-    f === 'remove' ? null : (([f === 'read' ? output : input].flat()[0] as unknown) ?? null);
   const updates = all.filter(({ f, outcome }) => f !== 'read' && outcome !== 'fail');
   const writes = updates.filter((update) => valueOf(update) === last);
   const others = updates.filter((update) => update.outcome === 'ok' && valueOf(update) !== last);
@@ -104,7 +120,7 @@ test.each([
         const steps = drawn.map((one) => ({ ...one, value: narrow(one.value) }));
         const history = historyOf(steps, narrow(last), encoding);
         const { valid } = checkWithCounterexamples(convergence(), history);
-        expect(valid).toBe(mayEndWith(history, narrow(last)));
+        expect(valid).toBe(mayEndWith(history, narrow(last)) && readsAreExplained(history));
         verdicts.add(valid);
       }),
       { numRuns: runs(400) },
