@@ -33,7 +33,8 @@ export interface LeasesOptions {
  * list → []                                 |──|                        ended early
  * ```
  *
- * A lease whose grant failed must not be listed. A lease is measured from the call that began or renewed it, so a correct service is never accused: its own clock starts
+ * A lease must not be listed if its grant failed, or before it was requested. One that has ended may be listed again, because a service
+ * may begin it anew after a failover. A lease is measured from the call that began or renewed it, so a correct service is never accused: its own clock starts
  * later. This needs clocks that run at the same rate. O(n log n + listed keys).
  */
 export function leases<Ops extends Operations = Operations>({
@@ -64,7 +65,7 @@ interface Lease {
 type Kind = 'lease ended early' | 'renewal denied';
 
 function check(history: History, withinMs: number): Verdict {
-  const { leases: granted, lastAttempts, failedGrants } = leasesOf(history);
+  const { leases: granted, firstCalls, lastAttempts, failedGrants } = leasesOf(history);
   const anomalies: Anomaly[] = [];
   const facts = {
     leases: granted.length,
@@ -90,6 +91,8 @@ function check(history: History, withinMs: number): Verdict {
   const byKey = new Map(granted.map((lease) => [lease.grant.key, lease]));
   const outlived = new Set<Key>();
   const listedAfterFailure = new Set<Key>();
+  /** The first list of each lease that nobody had requested. */
+  const unrequested = new Map<Key, Operation>();
   /** Leases that were granted before the current operation, without those that have ended. */
   let current: Lease[] = [];
   let next = 0;
@@ -110,6 +113,8 @@ function check(history: History, withinMs: number): Verdict {
       if (returnTime < lease.until && !listed.has(lease.grant.key as Key))
         broken(lease, 'lease ended early', operation, `${clientName(operation)} no longer found it`);
     for (const each of listed) {
+      if ((firstCalls.get(each) ?? Infinity) > operation.return && !unrequested.has(each))
+        unrequested.set(each, operation);
       const grant = failedGrants.get(each);
       if (grant === undefined || listedAfterFailure.has(each)) continue;
       if (listedAfterFailure.add(each).size <= MAX_EXPLAINED)
@@ -138,6 +143,15 @@ function check(history: History, withinMs: number): Verdict {
           );
       }
   }
+
+  for (const [key, list] of unrequested.entries().take(MAX_EXPLAINED))
+    anomalies.push(
+      anomaly(
+        'lease without a grant',
+        [list],
+        `${subject(list)} found the lease of ${key}${atTime(list.returnTime)}, although no client had requested it by then.`,
+      ),
+    );
 
   const reason =
     facts.leases === 0 || facts.lists === 0
@@ -171,6 +185,13 @@ function check(history: History, withinMs: number): Verdict {
         'created a lease',
         'lease of a failed grant',
       ),
+      ...extent(
+        unrequested.size,
+        new Set([...firstCalls.keys(), ...unrequested.keys()]).size,
+        'leases',
+        passive('listed without a request'),
+        'lease without a grant',
+      ),
     ],
     facts,
   });
@@ -181,15 +202,17 @@ const endOf = ({ callTime, returnTime }: Operation): number =>
   Number.isFinite(returnTime) ? returnTime : callTime;
 
 /**
- * The leases in the order in which their grants returned, the last request for each key that may have renewed it, and a grant of each
+ * The leases in the order in which their grants returned, the position of the first request for each key, the last request for each key that may have renewed it, and a grant of each
  * key whose grants have all failed.
  */
 function leasesOf(history: History): {
   readonly leases: readonly Lease[];
+  readonly firstCalls: ReadonlyMap<Key, number>;
   readonly lastAttempts: ReadonlyMap<Key, Operation>;
   readonly failedGrants: ReadonlyMap<Key, Operation>;
 } {
   const byKey = new Map<Key, Lease>();
+  const firstCalls = new Map<Key, number>();
   const lastAttempts = new Map<Key, Operation>();
   const failedGrants = new Map<Key, Operation>();
   const mayBeGranted = new Set<Key>();
@@ -199,6 +222,8 @@ function leasesOf(history: History): {
     if ((f !== 'grant' && f !== 'renew') || key === undefined) continue;
     if (f === 'grant' && outcome === 'fail') failedGrants.set(key, operation);
     else if (f === 'grant') mayBeGranted.add(key);
+    // A history may begin with the renewal of an older lease.
+    if (!firstCalls.has(key)) firstCalls.set(key, f === 'grant' ? operation.call : -1);
     const last = lastAttempts.get(key);
     if (last === undefined || endOf(operation) > endOf(last)) lastAttempts.set(key, operation);
     if (outcome !== 'ok' || typeof output !== 'number') continue;
@@ -219,6 +244,7 @@ function leasesOf(history: History): {
   }
   return {
     leases: [...byKey.values()].toSorted((a, b) => a.grant.return - b.grant.return),
+    firstCalls,
     lastAttempts,
     failedGrants,
   };

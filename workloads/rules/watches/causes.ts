@@ -1,5 +1,5 @@
-import { anomaly, atTime, clientName, firstWhere } from 'knossos-js/authoring';
-import type { Anomaly, Key, Operation } from 'knossos-js';
+import { anomaly, atTime, clientName, firstWhere, print, subject } from 'knossos-js/authoring';
+import type { Anomaly, History, Key, Operation } from 'knossos-js';
 import type { Updates } from './updates.ts';
 import { callsOf, nameOf, receipt, type PromisedEvents, type Received, type Watcher } from './watchers.ts';
 
@@ -16,6 +16,18 @@ export function eventWithoutCause({ initial, events }: Watcher, updates: Updates
       return withoutCause(event, [cause], `${operation} began only${atTime(cause.callTime)}`);
   }
   return undefined;
+}
+
+/** The reads of a value for which no write had been invoked, or only one that failed. */
+export function unwrittenReads(history: History, updates: Updates): Anomaly[] {
+  return [...history].flatMap((read) => {
+    const { f, key, outcome, output = null } = read;
+    if (f !== 'read' || outcome !== 'ok' || output === null) return [];
+    const write = updates.writeOf(key as Key, output);
+    if (write && write.outcome !== 'fail' && write.call < read.return) return [];
+    const explanation = `${subject(read)} read ${key}${atTime(read.callTime)} and got ${print(output)}, but no write of that value can have taken effect by then.`;
+    return { ...anomaly('never written', [read], explanation), impossible: read.id };
+  });
 }
 
 /**

@@ -244,6 +244,21 @@ test.each([
     [undefined, undefined, undefined],
   ],
   [
+    'a client that is no watcher reads a value that was never written',
+    `n1 |─ x: write 1 ─| |─ x: read → 7 ─|`,
+    ['never written', 'never written', 'never written'],
+  ],
+  [
+    'a client reads the value of a write that failed',
+    `n1 |─ x: write 1 ─✗ |─ x: read → 1 ─|`,
+    ['never written', 'never written', 'never written'],
+  ],
+  [
+    'a client reads the value of a write of unknown outcome',
+    `n1 |─ x: write 1 ─? |─ x: read → 1 ─|`,
+    [undefined, undefined, undefined],
+  ],
+  [
     'the watcher is still catching up',
     `n1 |─ x: write 1 ─| |─ x: write 2 ─|
      n2 |─ watch → [] ─|                  |─ x: read → 2 ─| |─ watch → [["x",1]] ─|`,

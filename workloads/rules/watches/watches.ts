@@ -1,7 +1,7 @@
-import { defineChecker, examplesOf, extentsByKind, print, verdictFrom } from 'knossos-js/authoring';
+import { defineChecker, examplesOf, extent, extentsByKind, print, verdictFrom } from 'knossos-js/authoring';
 import type { Anomaly, CheckContext, Checker, History, Operations, Verdict } from 'knossos-js';
 import { Agreement } from './agreement.ts';
-import { deletionWithoutCause, eventWithoutCause } from './causes.ts';
+import { deletionWithoutCause, eventWithoutCause, unwrittenReads } from './causes.ts';
 import { finalReadsOf, lostWrite, wrongCopy } from './final-copy.ts';
 import { oldEvent, reorderedEvent, repeatedEvent } from './order.ts';
 import { skippedDelete, skippedUnacknowledged, skippedWrite } from './skipped.ts';
@@ -40,6 +40,7 @@ export interface WatchesOptions {
  * completed before it began. It need not receive the deletion of a value that it never knew.
  *
  * A watcher that reads keys after the last update, and then asks for events until there are none, has caught up and must have them all.
+ * No read may return a value that had not been written; that is reported if no watcher has an anomaly.
  * The deletion of an absent key may have any number of events. Only a watcher's first anomaly is reported, because others follow
  * from it. The rules follow the watch guarantees of etcd's robustness tests, but need no revisions. Almost linear in the number of received
  * events, plus the number of keys for each watcher.
@@ -118,15 +119,20 @@ function check(
       (promised === 'concurrent' ? undefined : lostWrite(reads, updates));
     if (found) anomalies.push(found);
   }
+  // A watcher that begins `now` may meet values that are older than the history.
+  const unwritten = anomalies.length === 0 && begins === 'entries' ? unwrittenReads(history, updates) : [];
   return verdictFrom('watches', {
-    anomalies: examplesOf(anomalies),
+    anomalies: examplesOf([...anomalies, ...unwritten]),
     reason:
       facts.events === 0
         ? 'no watcher received an event after its first answer, so no violation could be observed'
         : facts['copies compared in the end'] === 0
           ? 'no watcher read keys in the end and then caught up, so missing events would not be seen'
           : undefined,
-    extents: extentsByKind(anomalies, facts.watchers, 'watchers', EFFECTS),
+    extents: [
+      ...extentsByKind(anomalies, facts.watchers, 'watchers', EFFECTS),
+      ...extent(unwritten.length, history.length, 'operations', 'returned values that had not been written'),
+    ],
     facts,
   });
 }

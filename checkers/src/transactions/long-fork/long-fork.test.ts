@@ -38,7 +38,10 @@ test('reads of three keys can disagree in two of them', () => {
 });
 
 test.each([
-  ['A  |─ read → [["r","x",1],["r","y",1]] ─|', 'no read returned some keys written and others not'],
+  [
+    'A |─ write [["w","x",1],["w","y",1]] ─| |─ read → [["r","x",1],["r","y",1]] ─|',
+    'no read returned some keys written and others not',
+  ],
   [
     'A |─ write [["w","x",1]] ─| |─ write [["w","x",2]] ─| |─ read → [["r","x",1],["r","y",null]] ─|',
     '1 key written more than once',
@@ -47,6 +50,22 @@ test.each([
   expect(checkWithCounterexamples(longFork(), historyFromPicture(picture))).toMatchObject({
     valid: 'unknown',
     reason: expect.stringContaining(reason) as string,
+  });
+});
+
+test.each([
+  ['B |─ write [["w","y",1]] ─|', true],
+  ['B |─ write [["w","y",1]] ─?', true],
+  ['B |─ y: write 1 ─|', true],
+  ['B |─ write [["w","y",1]] ─✗', false],
+  ['B |─ write [["w","y",2]] ─|', false],
+  [`B ${' '.repeat(50)}|─ write [["w","y",1]] ─|`, false],
+  ['', false],
+])('a value that is read needs a write that may have taken effect: %s', (writer, valid) => {
+  const history = historyFromPicture(`A |─ read → [["r","x",null],["r","y",1]] ─|\n${writer}`);
+  expect(checkWithCounterexamples(longFork(), history)).toMatchObject({
+    valid,
+    anomalies: valid ? [] : [{ kind: 'never written' }],
   });
 });
 
@@ -93,6 +112,7 @@ test('a fork is found if and only if the definition is met', () => {
             (keys) =>
               `A |─ read → ${JSON.stringify(keys.map(([key, there]) => ['r', key, there ? 1 : null]))} ─|`,
           )
+          .concat([0, 1, 2, 3, 4, 5].map((key) => `B |─ write [["w",${key},1]] ─|`))
           .join('\n'),
       );
       const { valid } = checkWithCounterexamples(longFork(), history);

@@ -4,6 +4,7 @@ import type { History } from '../../history.ts';
 import { Budget, whyUnknown } from '../../tools/budget.ts';
 import { atTime, count, clientName, subject } from '../../phrases.ts';
 import { snapshotsOf, type Snapshot, type Snapshots } from './snapshots.ts';
+import { unwrittenReads } from './unwritten.ts';
 import { verdictFrom, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { malformedTransactions } from '../supported-steps.ts';
@@ -25,7 +26,7 @@ import { explained } from '../../phrase.ts';
  * not. After Jepsen's long-fork test: each key is written once, by transactions that write one or more keys,
  * while others read several. For each pair of keys, all reads must agree which was written first. Reads with
  * equal results are processed once, so n keys that are read together cost at most n³, and the time is linear
- * in the number of reads.
+ * in the number of reads. If there is no fork, a read of a value that had not been written is reported instead.
  */
 export function longFork(): Checker {
   return defineChecker({
@@ -69,6 +70,19 @@ function check(history: History, context: CheckContext): Verdict {
     'pairs of keys seen in both orders': forks.length,
   };
 
+  const unwritten = forks.length === 0 && !budget.reason ? unwrittenReads(history) : [];
+  if (unwritten.length > 0)
+    return verdictFrom('long fork', {
+      anomalies: unwritten.slice(0, EXPLAINED_PER_KIND),
+      disproves: ['serializable', 'snapshot isolation'],
+      extents: extent(
+        unwritten.length,
+        history.length,
+        'operations',
+        'returned values that had not been written',
+      ),
+      facts,
+    });
   const reason = budget.reason
     ? whyUnknown({ ...budget.reached(), proven: `no fork between ${count(firstSeen.size, 'pair')} of keys` })
     : partial === 0

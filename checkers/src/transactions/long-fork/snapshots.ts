@@ -70,7 +70,7 @@ export function snapshotsOf(history: History): Snapshots {
   return { keys, distinct: [...distinct.values()], firstWriter, writeCounts, ...counts };
 }
 
-function stepsOf(history: History, row: number): readonly Step[] | undefined {
+export function stepsOf(history: History, row: number): readonly Step[] | undefined {
   const { input, output } = history.operation(row);
   for (const steps of [output, input])
     if (
