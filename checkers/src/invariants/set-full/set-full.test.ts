@@ -57,6 +57,20 @@ test.each([
   expect(judge(text)).toMatchObject({ valid, anomalies });
 });
 
+test.each([
+  ['|─ add 2 ─| |─ read ─?', 'unknown'],
+  ['|─ add 2 ─| |─ read ─✗', 'unknown'],
+  ['|─ add 2 ─| |─ read → [1,2] ─| |─ read ─✗', true],
+  ['|─ add 2 ─? |─ read ─✗', true],
+  ['|─ read ─✗ |─ add 2 ─|', true],
+])(
+  'acknowledged elements that only failed reads could have shown leave the result open: %s',
+  (end, valid) => {
+    const history = historyFromPicture(`A |─ add 1 ─| |─ read → [1] ─| ${end}`);
+    expect(judgeAlone(setFull(), history).valid).toBe(valid);
+  },
+);
+
 test('with mayBeStale, stale reads are counted but are no violation', () => {
   expect(judge('+1 +2 {2} {1 2}', { mayBeStale: true })).toMatchObject({ valid: true, facts: { stale: 1 } });
 });

@@ -3,6 +3,7 @@ import { extent, passive } from '../../extent.ts';
 import { histogram, quantiles } from '../../histogram.ts';
 import type { History } from '../../history.ts';
 import { rowsByKey } from '../../history/table.ts';
+import { count } from '../../phrases.ts';
 import { explain, type Kind } from './explain.ts';
 import { NONE, trackElements, type ElementRecords } from './element-records.ts';
 import { verdictFrom } from '../../verdict-from.ts';
@@ -36,7 +37,8 @@ const EXPLAINED_PER_KIND = 16;
  *
  * After Jepsen's set-full checker. An element is *known* when its add returns or a read returns it, whichever
  * is first. It is *stable* from the call of the last read that missed it, if a later one returned it. It is
- * lost after the last read that returned it.
+ * lost after the last read that returned it. The verdict is `unknown` if acknowledged elements were never read because the last reads
+ * failed, unless the context has `healedAt`: a run judges its final reads itself.
  */
 export function setFull({ mayBeStale = false }: SetFullOptions = {}): Checker {
   return defineChecker({
@@ -47,13 +49,17 @@ export function setFull({ mayBeStale = false }: SetFullOptions = {}): Checker {
     suggestedBy: having(['add']),
     findUnsuitable: readWithInput,
     bytesPerOperation: 100,
-    check: (history, { healedAt = -Infinity }) => check(history, mayBeStale, healedAt),
+    check: (history, { healedAt }) => check(history, mayBeStale, healedAt),
   });
 }
 
-function check(history: History, mayBeStale: boolean, healedAt: number): Verdict {
-  const tally = new Tally(history, mayBeStale, healedAt);
-  for (const { rows } of rowsByKey(history)) tally.add(trackElements(history, rows));
+function check(history: History, mayBeStale: boolean, healedAt: number | undefined): Verdict {
+  const tally = new Tally(history, mayBeStale, healedAt ?? -Infinity);
+  const read = history.names.indexOf('read');
+  for (const { rows } of rowsByKey(history)) {
+    const lastRead = healedAt === undefined ? rows.findLast((row) => history.f[row] === read) : undefined;
+    tally.add(trackElements(history, rows), lastRead === undefined ? -1 : history.call[lastRead]);
+  }
   return tally.verdict();
 }
 
@@ -72,6 +78,8 @@ class Tally {
   readonly #removes: boolean;
   /** Elements that the last read missed while it was still allowed to. */
   #unsettled = 0;
+  /** Elements that were acknowledged before a read began, although no read that succeeded could have missed them. */
+  #unread = 0;
   /** Of an acknowledged element. */
   #firstLoss: Anomaly | undefined;
   readonly #counts = {
@@ -99,8 +107,8 @@ class Tally {
     this.#removes = remove >= 0 && history.f.some((f, row) => f === remove && history.outcome[row] !== FAIL);
   }
 
-  /** Adds the elements of one set.  */
-  add(records: ElementRecords): void {
+  /** Adds the elements of one set. `lastReadCall` is the position at which its last read began, whatever the outcome was. */
+  add(records: ElementRecords, lastReadCall: number): void {
     const { add, known, lastFound, lastMissed, duplicatedIn } = records;
     const { outcome, call, callTime, return: returned } = this.#history;
     const counts = this.#counts;
@@ -115,6 +123,7 @@ class Tally {
       if (isFound && addId !== NONE && outcome[addId] === INFO) counts.recovered++;
       if (isKnown && !isFound && !isMissed) counts['never read']++;
       const isAcknowledged = addId !== NONE && outcome[addId] === OK;
+      if (isAcknowledged && !isFound && !isMissed && returned[addId] < lastReadCall) this.#unread++;
       if (isKnown && (isFound || isMissed)) {
         this.#judged.known++;
         if (isAcknowledged) this.#judged.acknowledged++;
@@ -212,6 +221,8 @@ class Tally {
       return 'elements were missing during the faults, and their set was not read afterwards; let the run finish';
     if (found === 0 || elements === neverRead)
       return 'no read returned an element, so no violation could be observed; read after adding';
+    if (this.#unread > 0)
+      return `the last reads did not succeed, so the loss of ${count(this.#unread, 'acknowledged element')} would not be seen; repeat the final read until it succeeds`;
     return undefined;
   }
 }
