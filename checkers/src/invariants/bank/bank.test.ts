@@ -9,7 +9,7 @@ import { eventsOf } from '../../testing/events.ts';
 import { tabulate } from '../../history/tabulate.ts';
 import { balancesOf } from './balances.ts';
 import { bank, type BankOptions } from './bank.ts';
-import { accounts as model } from './order-of-transfers.ts';
+import { accounts as model, coveredAccounts } from './order-of-transfers.ts';
 import { impossibleReads } from './impossible-reads.ts';
 
 describe('a picture of each anomaly:', () => {
@@ -364,3 +364,19 @@ test('with `latest`, a bank is correct exactly if some order of the transfers ex
   );
   expect(Math.min(found.true, found.false, found.counted)).toBeGreaterThan(10);
 });
+
+test.each([
+  [7, { latest: true }, false],
+  [5, { latest: true }, true],
+  [7, { latest: true, mayBeNegative: true }, true],
+  [7, {}, true],
+] as const)(
+  'an overdraft that no read shows is found in the order of the transfers: %d, %o',
+  (amount, options, valid) => {
+    const read = '|─ read → {"a":5,"b":5} ─|';
+    const history = historyFromPicture(
+      `A ${read} |─ transfer ["a","b",${amount}] ─| |─ transfer ["b","a",${amount}] ─| ${read}`,
+    );
+    expect(checkWithCounterexamples(bank(options), history, coveredAccounts).valid).toBe(valid);
+  },
+);

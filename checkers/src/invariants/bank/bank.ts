@@ -9,7 +9,7 @@ import { linearizable } from '../../linearizable/linearizable.ts';
 import { impossibleReads, unexplainedChange } from './impossible-reads.ts';
 import { balancesOf, BALANCES, BALANCES_IF_ANY, withoutBalances } from './balances.ts';
 import { findAccounts, findIncomplete, requestedAccounts, type Snapshot } from './missing-accounts.ts';
-import { accounts, transferOf } from './order-of-transfers.ts';
+import { accounts, coveredAccounts, transferOf } from './order-of-transfers.ts';
 import { examplesOf, EXPLAINED_PER_KIND, verdictFrom, anomaly } from '../../verdict-from.ts';
 import { extraBudget } from '../../tools/budget.ts';
 import { defineChecker } from '../../define-checker.ts';
@@ -29,7 +29,7 @@ export interface BankOptions {
   /**
    * Whether each read must also return the latest balances: the result of all transfers that had completed
    * before it, and of some of the concurrent ones. Strict serializability requires that, snapshot isolation
-   * does not. Exponential in the number of concurrent transfers, and of those with an unknown outcome. With
+   * does not. This also finds overdrafts that no read shows. Exponential in the number of concurrent transfers, and of those with an unknown outcome. With
    * `if decidable`, the verdict does not depend on it if no decision is reached within 10 s. Default `false`.
    */
   readonly latest?: boolean | 'if decidable';
@@ -74,7 +74,7 @@ export function bank(options: BankOptions = {}): Checker {
         return checkChanges(history, verdict);
       // Without transfers, too little could go wrong, but balances that change are still wrong.
       return options.latest && (verdict.valid === true || verdict.facts['transfers'] === 0)
-        ? checkOrder(history, verdict, options.latest, context)
+        ? checkOrder(history, verdict, options, context)
         : verdict;
     },
   });
@@ -199,11 +199,11 @@ function checkChanges(history: History, verdict: Verdict): Verdict {
   });
 }
 
-/** Checks that one order of the transfers, which respects real time, explains all reads. */
+/** Checks that one order of the transfers, which respects real time, explains all reads, and overdraws no account unless that is allowed. */
 function checkOrder(
   history: History,
   verdict: Verdict,
-  latest: true | 'if decidable',
+  { latest, mayBeNegative }: BankOptions,
   context: CheckContext,
 ): Verdict {
   const undecided = (reason: string): Verdict =>
@@ -217,7 +217,10 @@ function checkOrder(
       );
   const limits = latest === true ? context : extraBudget(context, context.now(), EXTRA_MS);
   // This checker answers at once.
-  const found = linearizable(accounts, { proof: false }).check(history, limits) as Verdict;
+  const found = linearizable(mayBeNegative ? accounts : coveredAccounts, { proof: false }).check(
+    history,
+    limits,
+  ) as Verdict;
   if (found.valid === true) return verdict;
   if (found.valid === 'unknown') return undecided(`the order of transfers was not found: ${found.reason}`);
   const { reason: _, ...rest } = verdict;

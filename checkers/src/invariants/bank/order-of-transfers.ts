@@ -60,6 +60,24 @@ export const accounts: Model<Operations, Accounts> = {
   explain: (state, op) => `can't read ${print(op.output)}: the balances are ${print(balances(state))}`,
 };
 
+/** The same, but no transfer may overdraw an account whose initial balance an earlier read has determined. */
+export const coveredAccounts: Model<Operations, Accounts> = {
+  ...accounts,
+  step(state, op) {
+    if (op.f === 'read' || op.output === false) return accounts.step(state, op);
+    const transfer = transferOf(op.input) as Transfer;
+    const next = apply(state, transfer);
+    const balance = decimalSum(
+      amountOf(next.initial, transfer.from) + amountOf(next.received, transfer.from),
+    );
+    return Object.hasOwn(next.initial, transfer.from) && balance < 0 ? ILLEGAL : next;
+  },
+  explain: (state, op) =>
+    op.f === 'read'
+      ? (accounts.explain?.(state, op) as string)
+      : `can't overdraw an account: the balances are ${print(balances(state))}`,
+};
+
 function apply({ received, initial }: Accounts, { from, to, amount }: Transfer): Accounts {
   const debited = { ...received, [from]: decimalSum(amountOf(received, from) - amount) };
   return { received: { ...debited, [to]: decimalSum(amountOf(debited, to) + amount) }, initial };
