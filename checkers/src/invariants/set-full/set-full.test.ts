@@ -189,7 +189,8 @@ test('large sets are tracked correctly for any order of the returned elements', 
 });
 
 test('results may be typed arrays', () => {
-  const history = sets('+1 +2 {1 2} {2}');
+  // Lists of two integers are packed, and are not among the values.
+  const history = sets('+1 +2 +3 {1 2 3} {2}');
   const typed = select(
     history,
     Int32Array.from(history, (_, row) => row),
