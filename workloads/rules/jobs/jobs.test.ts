@@ -107,9 +107,10 @@ describe('overlapping attempts', () => {
     expect(await outcomeOf(overlap, {}, ...(active ? [active] : []))).toBe(expected);
   });
 
-  test('are no violation if the lease may have ended, and no pass either unless there was a fault', async () => {
+  test('are no violation if the lease may have ended, and no pass either unless a fault explains them', async () => {
     expect(await outcomeOf(overlap, { lease: 250 })).toBe('unknown');
-    expect(await outcomeOf(overlap, { lease: 250 }, fault(3100, 3200, ['w3']))).toBe('valid');
+    expect(await outcomeOf(overlap, { lease: 250 }, fault(3100, 3200, ['w3']))).toBe('unknown');
+    expect(await outcomeOf(overlap, { lease: 250 }, fault(3100, 3200, ['w1']))).toBe('valid');
   });
 
   test('are excused by any fault if a worker is not known as a node', async () => {
@@ -158,8 +159,7 @@ test('a job may start after its cancel only if a worker may have taken it before
 describe('a job that has not run', () => {
   test('is lost whatever the faults were, except that a wrong clock may have postponed it', async () => {
     expect(await outcomeOf([j0], {}, fault(3000, 4000))).toBe('lost job');
-    const { valid, unseen } = await judge([j0, ...PROBE], {}, [fault(0, 100, ['store'], true)]);
-    expect({ valid, unseen: unseen?.affected }).toEqual({ valid: true, unseen: 1 });
+    expect(await outcomeOf([j0], {}, fault(0, 100, ['store'], true))).toBe('unknown');
   });
 
   test('is not lost if the test ended early, or while other jobs were still being finished', async () => {

@@ -15,7 +15,6 @@ import {
   defineChecker,
   duration,
   examplesOf,
-  extent,
   extentsByKind,
   firstWhere,
   verdictFrom,
@@ -71,11 +70,17 @@ export function jobs<Ops extends Operations = Operations>(promises: Partial<JobP
 
 /** What each kind of anomaly means for a job. */
 const EFFECTS = {
-  'lost job': 'were acknowledged and never ran to their end',
+  'lost job': {
+    effect: 'were acknowledged and never ran to their end',
+    effectOnOne: 'was acknowledged and never ran to its end',
+  },
   'refused job ran': 'ran although they had been refused',
   'overlapping attempts': 'ran twice at the same time',
   'duplicated job': 'ran again after they had succeeded',
-  'reordered jobs': 'were overtaken by a later job of their group',
+  'reordered jobs': {
+    effect: 'were overtaken by a later job of their group',
+    effectOnOne: 'was overtaken by a later job of its group',
+  },
   'cancelled job ran': 'started after they had been cancelled',
   'early job': 'started too early',
 };
@@ -124,7 +129,7 @@ class JobCheck {
     if (this.#promises.order !== 'none')
       for (const [group, members] of Map.groupBy(lives, (life) => life.group))
         if (group !== undefined) this.#checkOrder(members);
-    const { reason, postponed } = this.#checkLosses();
+    const reason = this.#checkLosses();
     const [doubt] = this.#doubts;
     return verdictFrom('jobs', {
       anomalies: examplesOf(this.#anomalies),
@@ -132,7 +137,6 @@ class JobCheck {
         ? `${doubt.explanation} No fault explains that, but a worker that stalled for the lease of ${duration(this.#promises.lease * NS_PER_MS)} would. Repeat the test with a lower rate, or state the queue’s real lease with --with lease=MS`
         : reason,
       extents: extentsByKind(this.#anomalies, lives.length, 'jobs', EFFECTS),
-      unseen: extent(postponed, lives.length, 'jobs', 'may have been lost, or postponed by a wrong clock')[0],
       facts: { jobs: lives.length, ...this.#seen },
     });
   }
@@ -197,7 +201,7 @@ class JobCheck {
     isCause: (fault: Disturbance) => boolean,
   ): boolean {
     if (this.#mayHaveExpired(life, callTime)) {
-      if (this.#faultsDuring(life, callTime, this.#promises.within).length === 0) this.#doubts.push(found);
+      if (!this.#faultsDuring(life, callTime, this.#promises.within).some(isCause)) this.#doubts.push(found);
       return false;
     }
     if (this.#faultsDuring(life, callTime).some(isCause)) return false;
@@ -286,14 +290,13 @@ class JobCheck {
 
   /**
    * A job is lost if the queue has accepted another one long after it was due. The queue may only be slow if it was still finishing old
-   * jobs then. A wrong clock may have scheduled a job, or the queue's own search for abandoned jobs, for the far future. After one, the
-   * missing jobs only count as `postponed`.
+   * jobs then. A wrong clock may have scheduled a job, or the queue's own search for abandoned jobs, for the far future. After one, a
+   * missing job is no violation. Returns the reason why the history cannot pass although no job is lost, if there is one.
    */
-  #checkLosses(): { readonly reason?: string; readonly postponed: number } {
+  #checkLosses(): string | undefined {
     const lives = this.#lives;
     const unfinished = unfinishedOf(lives);
-    if (unfinished.length > 0 && lives.every(({ attempts }) => attempts.length === 0))
-      return { reason: NO_ATTEMPT, postponed: 0 };
+    if (unfinished.length > 0 && lives.every(({ attempts }) => attempts.length === 0)) return NO_ATTEMPT;
     const withinNs = this.#promises.within * NS_PER_MS;
     const last = lives.findLast(({ add }) => add.outcome === 'ok')?.add;
     const now = last?.callTime ?? -Infinity;
@@ -320,9 +323,10 @@ class JobCheck {
         this.#anomalies.push({ ...anomaly('lost job', [add, ...attempts], explanation), key: id });
       }
     }
-    if (waiting === 0) return { postponed };
-    const reason = `${count(waiting, 'job')} had not run when the test ended, but the queue may have needed more time; repeat the test with a lower rate, or allow more time with --with within=MS`;
-    return { reason, postponed };
+    if (postponed > 0)
+      return `${count(postponed, 'job')} had not run when the test ended, but a wrong clock may have postponed jobs; repeat the test without faults of clocks to see whether the queue loses any`;
+    if (waiting === 0) return undefined;
+    return `${count(waiting, 'job')} had not run when the test ended, but the queue may have needed more time; repeat the test with a lower rate, or allow more time with --with within=MS`;
   }
 }
 

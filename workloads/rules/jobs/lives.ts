@@ -18,8 +18,6 @@ export type AttemptResult = 'done' | 'failed';
 /** Everything that a history says about one job. */
 export interface Life extends RecordedJob {
   readonly add: Operation;
-  /** Its position in its batch, from 0. */
-  readonly position: number;
   /** In the order in which they started. */
   readonly attempts: Operation[];
   readonly cancels: Operation[];
@@ -33,8 +31,8 @@ export function livesOf(history: Iterable<Operation>): Life[] {
     if (f === 'attempt') lives.get(key)?.attempts.push(operation);
     else if (f === 'cancel') lives.get(key)?.cancels.push(operation);
     else
-      for (const [position, job] of (input as readonly RecordedJob[]).entries())
-        lives.set(job.id, { ...job, add: operation, position, attempts: [], cancels: [] });
+      for (const job of input as readonly RecordedJob[])
+        lives.set(job.id, { ...job, add: operation, attempts: [], cancels: [] });
   }
   return [...lives.values()];
 }
