@@ -21,6 +21,7 @@ import {
   atomicCommit,
   committedOffsets,
   consensus,
+  jobs,
   leases,
   mapReads,
   membership,
@@ -117,6 +118,7 @@ function checkerFor(checker: string, options: Picture['options']): Checker {
   if (checker === 'consensus') return consensus();
   if (checker === 'leases')
     return leases(options['within-ms'] ? { withinMs: Number(options['within-ms']) } : {});
+  if (checker === 'jobs') return jobs({ order: 'fifo', within: 10 });
   if (checker === 'orders') return orders();
   if (checker === 'mutual-exclusion') return mutualExclusion();
   if (checker === 'map-reads') return mapReads();
