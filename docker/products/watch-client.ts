@@ -125,6 +125,8 @@ class Subscription {
   async next(signal: AbortSignal): Promise<readonly WatchEvent[]> {
     this.#keepOpen();
     if (this.#events.length === 0) await this.#arrivals.wait(signal);
+    // The answer of a call that has timed out is discarded, so its events must stay for the next call.
+    signal.throwIfAborted();
     return this.#events.splice(0);
   }
 

@@ -43,12 +43,15 @@ export const watchClient = subscriberOn(async ({ node, settings, time }) => {
     read: async ({ key }) => (await readAll()).values.get(`${key}`) ?? null,
     async subscribe(receive) {
       const lastEventId = from === 'last-id' ? (await readAll()).lastId : undefined;
-      const events = new QueueEvents(QUEUE, { connection, lastEventId }, backend).on('error', ignore);
+      let failure: Error | undefined;
+      const events = new QueueEvents(QUEUE, { connection, lastEventId }, backend);
+      events.on('error', (error) => (failure = error));
       events.on('added', ({ name, jobId }) => receive(eventOf(name, jobId)));
       try {
         await events.waitUntilReady();
         // Without an id, the watch begins with its first request, of which the library gives no sign.
         if (from !== 'last-id') await time.sleep(WAIT_MS).then(readAll);
+        if (failure) throw failure;
       } catch (cause) {
         events.close().catch(ignore);
         throw new NotApplied((cause as Error).message, { cause });
