@@ -572,7 +572,14 @@ export class Load {
       this.#request.onWrite?.(f, operation.deadline - this.#request.deadlineMs * 1e6);
     }
     try {
-      this.#phase?.source.observe?.({ process, type, f, key, ...(type === 'ok' && { value: output }) });
+      this.#phase?.source.observe?.({
+        process,
+        type,
+        f,
+        key,
+        ...(type === 'ok' && { value: output }),
+        ...(type === 'fail' && operation.requests.areAllUnsent && { isUnsent: true }),
+      });
     } catch (cause) {
       this.#failRun(cause);
     }

@@ -57,3 +57,14 @@ test.each([
     expect(paid.map((call) => call.key)).toEqual([key, ...order.map((call) => call.key)]);
   },
 );
+
+test.each([
+  ['could not connect is called again', { isUnsent: true }, 'order'],
+  ['was refused by the application has its answer', {}, undefined],
+] as const)('in the final phase, an action that %s', (_, details, expected) => {
+  const final = new FinalPhase([], new Traffic(['order'], [], 1));
+  expect(final.next({ ...turn, time: 0 })).toMatchObject({ f: 'order' });
+  final.observe({ process: 0, type: 'invoke', f: 'order' });
+  final.observe({ process: 0, type: 'fail', f: 'order', ...details });
+  expect((final.next({ ...turn, time: 10e9 }) as { f?: string }).f).toBe(expected);
+});

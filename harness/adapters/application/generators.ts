@@ -115,7 +115,7 @@ export class FinalPhase implements OperationGenerator<Operations> {
     if (this.#checks) return this.#checks.observe(event);
     this.#traffic.observe(event);
     if (event.type === 'invoke') this.#dueAt = Infinity;
-    else if (event.type === 'info') this.#dueAt = this.#now + RETRY_NS;
+    else if (event.type === 'info' || event.isUnsent) this.#dueAt = this.#now + RETRY_NS;
     else {
       this.#unanswered.shift();
       this.#dueAt = 0;
