@@ -72,3 +72,14 @@ test('the quota of a control group limits the processors, unless it is -1 or abs
   }
   expect(quotas).toEqual([Infinity, Infinity, 2]);
 });
+
+test('the error of a job is thrown, and no further job begins', async () => {
+  const waiting = [1, 2, 3];
+  const all = new Scheduler(1).runAll(
+    () => waiting.shift(),
+    () => 1,
+    () => tick().then(() => Promise.reject(new Error('the job failed'))),
+  );
+  await expect(all).rejects.toThrow('the job failed');
+  expect(waiting).toEqual([2, 3]);
+});

@@ -80,9 +80,14 @@ export class Scheduler implements AsyncDisposable {
     run: (job: Job) => Promise<unknown>,
   ): Promise<void> {
     const running = new Set<Promise<unknown>>();
+    const errors: unknown[] = [];
     for (;;) {
       const reserved = new DisposableStack();
       reserved.use(await this.reserve(1));
+      if (errors.length > 0) {
+        reserved.dispose();
+        throw errors[0];
+      }
       const job = next();
       if (job === undefined) {
         reserved.dispose();
@@ -91,10 +96,12 @@ export class Scheduler implements AsyncDisposable {
         continue;
       }
       reserved.use(await this.reserve(Math.min(this.processors, sizeOf(job)) - 1));
-      const ended = run(job).finally(() => {
-        running.delete(ended);
-        reserved.dispose();
-      });
+      const ended = run(job)
+        .catch((error: unknown) => errors.push(error))
+        .finally(() => {
+          running.delete(ended);
+          reserved.dispose();
+        });
       running.add(ended);
     }
   }

@@ -193,7 +193,7 @@ export class NightRun {
       return false;
     // The duration of a new test is known when its first run has ended.
     if (!isSimulated(test)) return this.#remainingMs > (this.#runMs(test) ?? Infinity);
-    // Until then, other seeds would only delay its first verdict on a busy machine. A swarm takes too long to wait for.
+    // A second seed waits until the first has ended, which it would delay on a busy machine. Only a swarm takes too long to wait for.
     return this.#remainingMs > 0 && (this.#searchOf(test).search.longestMs > 0 || isDivided(test));
   }
 
@@ -224,7 +224,7 @@ export class NightRun {
     const state = this.#searchOf(test);
     const until = performance.now() + (this.#seeds.has(test) ? TURN_MS : 0);
     if (state.search.longestMs > 0) await this.#trySeed(test);
-    // A swarm that must find a seeded bug gets all the time that it needs.
+    // A swarm that must find a seeded bug is not cut short before the budget ends.
     else if (test.options.bug !== undefined) await this.#trySeed(test, Infinity);
     // It is not yet known how much time to keep for the recording, and the other tests need their share.
     else
@@ -442,7 +442,16 @@ export class NightRun {
     if (budget.overdue.aborted) return this.#outOfTime(job);
     const start = performance.now();
     const selected = await this.#select(job);
-    if (job.tried === undefined && this.#stop.aborted) return undefined;
+    if (job.tried === undefined && this.#stop.aborted) {
+      if (selected?.verdict !== 'violation' || !budget.spent.aborted) return undefined;
+      const command = localCommand(`npx labrys test ${test.test} --seed ${seed}`);
+      return this.#withoutRun(
+        job,
+        budget.unconfirmed(selected.sentence ?? '', command),
+        undefined,
+        'confirmation',
+      );
+    }
     const attempt = async (): Promise<Ended> => {
       await this.#makeRoom();
       const ended = await runGuarded({
