@@ -112,14 +112,15 @@ function seedsFor({ expected, timing }: Cell): readonly [least: number, most: nu
 
 /** Run the tests of a cell. Returns nothing if they have the expected result, and otherwise a run that shows the difference. */
 export async function disagreementOf(cell: Cell, firstSeed: number): Promise<Run | undefined> {
+  const mustNeverPass =
+    cell.expected === 'found' && cell.timing === 'always' && cell.mistakes.some((one) => GROSS.includes(one));
   if (
     cell.expected === 'found' &&
+    !mustNeverPass &&
     (await runCell(cell, firstSeed, FIRST_RATE)).result.verdict === 'violation'
   )
     return undefined;
   const [least, most] = seedsFor(cell);
-  const mustNeverPass =
-    cell.expected === 'found' && cell.timing === 'always' && cell.mistakes.some((one) => GROSS.includes(one));
   let hasAgreed = false;
   for (let tests = 1; ; tests++) {
     const run = await runCell(cell, firstSeed + tests - 1, LOAD.rate);
