@@ -202,8 +202,8 @@ class SimulatedSystem {
     };
     const final: typeof workload.final =
       workload.final &&
-      ((options, random, source?: ScenarioSource) =>
-        workload.final?.(options, random, source?.replaying) ?? []);
+      ((options, random, source?: ScenarioSource, ...others) =>
+        workload.final?.(options, random, source?.replaying, ...others) ?? []);
     return { ...this.#prepared, plan, workload: { ...workload, main, final } };
   }
 

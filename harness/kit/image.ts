@@ -138,12 +138,14 @@ function packageFiles(
   from: string,
   found: Record<string, string> = {},
   parent = '',
+  ancestors: readonly string[] = [],
 ): Record<string, string> {
   for (const name of names) {
     const manifest = manifestOf(name, from);
     const isTaken = (found[`node_modules/${name}/package.json`] ?? manifest) !== manifest;
     const path = `${isTaken ? parent : ''}node_modules/${name}`;
-    if (found[`${path}/package.json`] !== undefined) continue;
+    // Node finds an ancestor by itself, and packages may depend on each other.
+    if (found[`${path}/package.json`] !== undefined || ancestors.includes(manifest)) continue;
     Object.assign(found, filesOf(dirname(manifest), path));
     const { dependencies, peerDependencies, peerDependenciesMeta } = JSON.parse(
       readFileSync(manifest, 'utf8'),
@@ -151,7 +153,10 @@ function packageFiles(
     const peers = Object.keys(peerDependencies ?? {}).filter(
       (peer) => !peerDependenciesMeta?.[peer]?.optional,
     );
-    packageFiles([...Object.keys(dependencies ?? {}), ...peers], manifest, found, `${path}/`);
+    packageFiles([...Object.keys(dependencies ?? {}), ...peers], manifest, found, `${path}/`, [
+      ...ancestors,
+      manifest,
+    ]);
   }
   return found;
 }
