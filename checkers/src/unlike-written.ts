@@ -70,7 +70,7 @@ export function answeredWithFalse(history: History, names: readonly string[]): O
   const isNamed = history.names.map((name) => names.includes(name));
   const findFalse = (column: Int32Array): number =>
     f.findIndex((name, id) => isNamed[name] && outcome[id] === OK && decode(column[id], values) === false);
-  const id = values.includes(false) ? findFalse(output) : -1;
+  const id = findFalse(output);
   return id < 0 || findFalse(input) >= 0 ? undefined : history.operation(id);
 }
 

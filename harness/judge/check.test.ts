@@ -42,12 +42,14 @@ test('an element that seems lost may reappear, so it is no violation yet', async
 });
 
 test.each([
-  [[], -Infinity],
-  [['main', 'healing'], Infinity],
-  [['main', 'healing', 'final', 'end'], 2e9],
+  [[], -Infinity, () => []],
+  [['main', 'healing'], Infinity, () => []],
+  [['main', 'healing', 'final', 'end'], 2e9, () => []],
+  // The final reads of a workload without `final` do not wait until the nodes have converged.
+  [['main', 'healing', 'final', 'end'], Infinity, undefined],
 ] as const)(
   'with the phases %j, a checker learns that the faults were healed at %d ns',
-  async (phases, healedAt) => {
+  async (phases, healedAt, final) => {
     const contexts: unknown[] = [];
     const checker = {
       check: (_: unknown, context: unknown) => (
@@ -55,7 +57,7 @@ test.each([
         { valid: true, anomalies: [], facts: {} }
       ),
     };
-    const workload = { name: 'test', checkers: () => [checker] } as unknown as AnyWorkload;
+    const workload = { name: 'test', checkers: () => [checker], final } as unknown as AnyWorkload;
     const recorded = historyOfSmallRun({ marks: phases.map((phase, at) => [at, 'phase', phase]) });
     const subject = { workload, options: {}, models: [], nodes: ['n1', 'n2'] };
     await check(subject, 0, recorded, { deadline: Infinity, memoryBytes: 1000 });

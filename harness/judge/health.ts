@@ -153,7 +153,7 @@ function silenceOf(
   if (main === undefined) return undefined;
   const { callTime, returnTime, outcome } = history;
   const end = Math.min(main.to, marks.at(-1)?.time ?? 0);
-  // `filter` would first collect them as objects, which take three times the memory.
+  // `filter` would first collect the times as objects, which take three times the memory.
   const room = new Float64Array(history.length);
   let count = 0;
   for (let id = 0; id < history.length; id++) {

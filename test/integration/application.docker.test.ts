@@ -55,6 +55,7 @@ describe.skipIf(missing)(unless(missing, 'an application in a compose file'), { 
     expect(correct.verdict, correct.sentence).toBe('pass');
     const bugs = ['no-idempotency-key', 'no-sweep', 'check-then-insert'];
     const results = await Promise.all(bugs.map((BUG) => resultOf(command, { BUG })));
+    // A swarm interrupts the worker several times, so an order may be charged more than twice.
     expect(results.map(({ sentence }) => sentence)).toEqual(
       ['[2-9]', '0', '[2-9]'].map(
         (charges) =>
