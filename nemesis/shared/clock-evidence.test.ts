@@ -34,3 +34,22 @@ test('a new process has the clock of the one that started it', async () => {
   expect(await outcomeFor([400 + JUMP_MS], 400)).toBe('confirmed');
   expect(await outcomeFor([200 + JUMP_MS], 400)).toBe('indeterminate');
 });
+
+test.each([
+  [true, 'confirmed'],
+  [false, 'indeterminate'],
+])(
+  'processes that come and go do not decide about a strobe (the server has it: %s)',
+  async (hasStrobe, expected) => {
+    let look = 0;
+    const read = async (): Promise<readonly ClockReading[]> => [
+      ahead('server (1)', hasStrobe ? (++look % 2) * JUMP_MS : 0),
+      ahead(`backend (${look + 2})`, 0),
+    ];
+    const nodes = [{ name: 'n1', clock: { read } } as unknown as Node];
+    const skew = { strobe: { everyMs: 1, byMs: JUMP_MS } };
+    expect((await evidenceOfSkew(time, nodes, { clock: 'monotonic', skew, before: [] })).outcome).toBe(
+      expected,
+    );
+  },
+);

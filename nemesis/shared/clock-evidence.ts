@@ -99,17 +99,21 @@ async function measure(time: Time, nodes: readonly Node[], clock: ClockName): Pr
   });
 }
 
+/** Omits the processes that begin or end meanwhile, such as the backends of PostgreSQL, which may be read too few times to show both times. */
 async function evidenceOfStrobe(
   time: Time,
   nodes: readonly Node[],
   clock: ClockName,
   { everyMs: intervalMs, byMs }: NonNullable<Skew['strobe']>,
 ): Promise<Evidence> {
-  const seen = new Map<string, { node: string; process: string; here: boolean; there: boolean }>();
+  let seen = new Map<string, { node: string; process: string; here: boolean; there: boolean }>();
   for (let look = 0; look < READINGS; look++) {
+    const before = seen;
+    seen = new Map();
     for (const { node, reading } of await readClocks(nodes)) {
       const id = `${node} ${reading.process}`;
-      const one = seen.get(id) ?? { node, process: reading.process, here: false, there: false };
+      const one = look === 0 ? { node, process: reading.process, here: false, there: false } : before.get(id);
+      if (one === undefined) continue;
       const { offsetMs } = reading[clock];
       one.here ||= Math.abs(offsetMs) <= CLOSE_MS;
       one.there ||= Math.abs(offsetMs - byMs) <= CLOSE_MS;

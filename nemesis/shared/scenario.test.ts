@@ -286,3 +286,11 @@ test('a restarted node that needs a link which the scenario has cut gets it back
     evidence: { outcome: 'confirmed' },
   });
 });
+
+test('a pause that a kill overtakes does not leave the scenario unconfirmed', async () => {
+  const { evidence } = await runScenario(async (cluster) => {
+    const node = cluster.nodes[0] as Node;
+    await Promise.all([cluster.pause(node), cluster.kill(node)]);
+  });
+  expect(evidence.outcome).toBe('confirmed');
+});

@@ -62,7 +62,10 @@ test.each([
   ['could not connect is called again', { isUnsent: true }, 'order'],
   ['was refused by the application has its answer', {}, undefined],
 ] as const)('in the final phase, an action that %s', (_, details, expected) => {
-  const final = new FinalPhase([], new Traffic(['order'], [], 1));
+  const traffic = new Traffic(['order'], [], 1);
+  const { key } = traffic.next(turn) as { key: string };
+  for (const type of ['invoke', 'ok'] as const) traffic.observe({ process: 0, type, f: 'order', key });
+  const final = new FinalPhase([], traffic);
   expect(final.next({ ...turn, time: 0 })).toMatchObject({ f: 'order' });
   final.observe({ process: 0, type: 'invoke', f: 'order' });
   final.observe({ process: 0, type: 'fail', f: 'order', ...details });

@@ -94,12 +94,14 @@ async function takeDown(
       down.delete(node);
     });
   }
+  const undos = nodes.map((node) => effects.get(node));
   markAffected(state, nodes);
   await actOn(verb, nodes, apply);
   noteStep(state, verb, nodes, verb);
   const evidence = await evidenceOfState(context.time, nodes, leaves);
   if (evidence.outcome === 'confirmed') observations.saw(...nodes.map(({ name }) => `${name} ${leaves}`));
-  else observations.missed(evidence.reason);
+  // Another step may have overtaken this one, such as a kill of a node that was being paused. That step has its own probe.
+  else if (nodes.every((node, i) => effects.get(node) === undos[i])) observations.missed(evidence.reason);
 }
 
 /** Undo {@link takeDown} for those of the nodes that are down. */
