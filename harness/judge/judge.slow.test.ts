@@ -37,9 +37,8 @@ const registerWorkload = { workload: any(register), file: join(root, 'workloads/
 const confirmed = { outcome: 'confirmed', how: '4 cut links probed blocked, 2 others probed open' };
 const faults: Plan['faults'] = [{ number: 0, fault: 'partition', variant: 'one', atMs: 10, durationMs: 50 }];
 
-/** A linearizable history of registers. With `stale`, every fiftieth read returns an earlier value. */
-function load(stale = false): UnnumberedEvent[] {
-  const values = new Map<Key | undefined, unknown[]>();
+/** A linearizable history of registers. With `stale`, every fiftieth read returns an earlier value. `values` receives the values of each key. */
+function load(stale = false, values = new Map<Key | undefined, unknown[]>()): UnnumberedEvent[] {
   let reads = 0;
   const events = simulate<RegisterOps>(
     register.main(register.defaults, seeded(7)),
@@ -374,15 +373,24 @@ test('a key that no operation could use in the end leaves the verdict undecided'
         },
       ];
     });
-  const final = (last: HistoryEvent['type']): UnnumberedEvent[] => [
+  const values = new Map<Key | undefined, unknown[]>();
+  const main = load(false, values);
+  const written = new Set(main.flatMap((event) => ('key' in event ? [event.key] : [])));
+  const finalReads = [...written].flatMap((key): UnnumberedEvent[] => [
+    { process: 100_000, f: 'read', key, time: end, type: 'invoke' },
+    { process: 100_000, f: 'read', key, time: end, type: 'ok', value: values.get(key)?.at(-1) ?? null },
+  ]);
+  const final = (last: HistoryEvent['type'], reads = finalReads): UnnumberedEvent[] => [
     phase('main', 0),
-    ...load(),
+    ...main,
     phase('final', end),
+    ...reads,
     ...tries('new1', 'ok'),
     ...tries('new2', last),
     phase('end', 2 * end),
   ];
   expect((await judged(final('ok'))).verdict).toBe('pass');
+  expect((await judged(final('ok', []))).reason).toMatch(/written keys were not read in the end$/);
   expect(await judged(final('fail'))).toMatchObject({
     verdict: 'undecided',
     reason: 'no operation on 1 key (new2) succeeded after all faults were healed',
