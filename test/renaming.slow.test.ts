@@ -37,7 +37,8 @@ const NAMES = [
   'a: b, c',
   '1. T3',
   '"&amp;',
-  'nothing',
+  // `nothing` alone gets quotes, which `format.test.ts` checks.
+  'nothing-yet',
   'were lost',
   'no transaction wrote',
   'strong session serializable',

@@ -111,3 +111,7 @@ test('of many events of a watch, those are shown that the anomaly is about', () 
 test('a delete is only acknowledged', () => {
   expect(formatResponse({ f: 'delete', outcome: 'ok', output: null })).toBe('ok');
 });
+
+test('the text "nothing" does not look like a missing value', () => {
+  expect([formatValue(null), formatValue('nothing')]).toEqual(['nothing', '"nothing"']);
+});

@@ -49,7 +49,10 @@ export function formatValue(content: unknown, limit = 40): string {
   if (content === null || content === undefined) return 'nothing';
   if (typeof content === 'string')
     return truncate(
-      /^[\p{L}\p{N}_.:/-]+$/u.test(content) ? content : escapeControls(JSON.stringify(content)),
+      // Without quotes, the text `nothing` would look like a missing value.
+      /^[\p{L}\p{N}_.:/-]+$/u.test(content) && content !== 'nothing'
+        ? content
+        : escapeControls(JSON.stringify(content)),
       limit,
     );
   if (typeof content === 'bigint') return String(content);
