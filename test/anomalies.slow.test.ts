@@ -136,6 +136,14 @@ function unexplained({ sentence, operations, history }: DescribedAnomaly): strin
     ],
     [/\bT(\d+)\b/g, (id) => operations.some((operation) => operation.id === Number(id))],
     [/\b(\d+\.\d{3}) s\b/g, (at) => seconds.some((time) => time.toFixed(3) === at)],
+    [
+      // The wait for a lost job ends when the queue accepts its last job.
+      /\bin the (\d+) ms after it was due/g,
+      (ms) => {
+        const adds = [...history].filter(({ f }) => f === 'add');
+        return Number(ms) * 1e6 === (adds.at(-1)?.callTime ?? NaN) - (adds[0]?.returnTime ?? NaN);
+      },
+    ],
     [/\b([\d.]+) ms\b/g, (ms) => rounded(ms, 1e-3) || values.has(ms)],
     [
       /\b(\d+) of the (\d+) keys that (\d+) members share/g,
