@@ -168,7 +168,8 @@ describe.skipIf(!engine)(`ssh${unless}`, () => {
     const { agent, start } = await openSession(connection, 'left', () => {}, 1_000);
     await start(['sleep', '1000']);
     await agent.request('filter', 'own', encode('add table inet labrys'));
-    expect(await machineState()).toMatch(/labrys[^]*table inet labrys[^]*sleep/);
+    // The program is started by a wrapper, which may not have executed it yet.
+    await expect.poll(machineState).toMatch(/labrys[^]*table inet labrys[^]*sleep/);
     await connection[Symbol.asyncDispose]();
     await expect.poll(machineState, { timeout: 20_000 }).toBe(before);
   });
