@@ -5,8 +5,8 @@
  *     npm test -- all             everything, as CI does
  *     npm test -- unit docker     some parts
  *
- * Most parts run one after another, so that tests which compute do not make real nodes miss their deadlines. Two parts have no
- * deadlines of that kind, and run at a low priority beside others: the build of the images, and the tests of virtual machines.
+ * The parts run one after another, so that tests which compute do not make real nodes miss their deadlines. Only the images
+ * are built in the background, at a low priority.
  * Nothing is repeated: a test that fails once fails the run. The last lines say what was left out, how long the parts and the slowest
  * files took, what failed, and how many tests passed.
  */
@@ -67,14 +67,18 @@ const stages: readonly Stage[] = [
       kind: 'preparation',
     },
   },
-  { parts: [project('browser'), project('e2e')] },
   {
-    parts: [project('local', inNamespaces), project('alone', inNamespaces), project('docker')],
-    // These parts mostly wait for their nodes. A guest has virtual time, so it can use whatever processor time they leave.
-    background: project('vm'),
+    parts: [
+      project('browser'),
+      project('e2e'),
+      project('local', inNamespaces),
+      project('alone', inNamespaces),
+      project('docker'),
+      project('vm'),
+      // A cluster is brought up only for its tests.
+      project('kubernetes', [join(root, 'test/with-cluster.sh')], ...(isAll ? ['nemesis/'] : [])),
+    ],
   },
-  // A cluster is brought up only for its tests.
-  { parts: [project('kubernetes', [join(root, 'test/with-cluster.sh')], ...(isAll ? ['nemesis/'] : []))] },
 ];
 
 const names = stages

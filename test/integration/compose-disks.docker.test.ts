@@ -39,7 +39,7 @@ describe.skipIf(missing)(unless(missing, 'a power failure of a compose service')
         '--results',
         folder.path,
       );
-      expect({ code, stdout }).toMatchObject({ code: expected });
+      expect(code, stdout).toBe(expected);
       expect(stderr).toContain('faults of the disk affect /data in redis');
       const [run] = globSync('2*', { cwd: folder.path });
       expect((await dockerMaintenance.leftovers()).filter((one) => one.run === run && !one.inUse)).toEqual(

@@ -77,8 +77,7 @@ const guestsOf = (harness?: number): number[] =>
     }
   });
 
-// In CI, these tests only get the processor time that the tests on real nodes leave.
-describe.skipIf(missing)(unless(missing, 'the runtime vm'), { timeout: 1_800_000 }, () => {
+describe.skipIf(missing)(unless(missing, 'the runtime vm'), { timeout: 900_000 }, () => {
   test('gives the same history and logs for a seed, from another folder and with an image that is built again', async () => {
     const words = [
       'test',
