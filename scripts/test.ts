@@ -5,14 +5,13 @@
  *     npm test -- all             everything, as CI does
  *     npm test -- unit docker     some parts
  *
- * The parts run one after another, so that tests which compute do not make real nodes miss their deadlines. Only the images
- * are built in the background, at a low priority.
- * Nothing is repeated: a test that fails once fails the run. The last lines say what was left out, how long the parts and the slowest
+ * The parts run one after another, so that tests which compute do not make real nodes miss their deadlines. Nothing is
+ * repeated: a test that fails once fails the run. The last lines say what was left out, how long the parts and the slowest
  * files took, what failed, and how many tests passed.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempDisposableSync, readdirSync } from 'node:fs';
-import { constants, getPriority, setPriority, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { outcomeOf, type Outcome } from './outcome.ts';
@@ -22,12 +21,6 @@ interface Part {
   readonly argv: readonly string[];
   /** Vitest reports each of its tests. A check is one test, decided by its exit status. A preparation is none. */
   readonly kind: 'vitest' | 'check' | 'preparation';
-}
-
-/** Parts that run one after another, and optionally one that runs beside them. The stage ends when all of them have ended. */
-interface Stage {
-  readonly parts: readonly Part[];
-  readonly background?: Part;
 }
 
 interface Finished extends Outcome {
@@ -56,35 +49,24 @@ const project = (name: string, through: readonly string[] = [], ...filters: read
   kind: 'vitest',
 });
 
-const stages: readonly Stage[] = [
-  { parts: [...['types', 'lint', 'format', 'unused'].map(check), project('unit'), project('smoke')] },
-  {
-    parts: [project('slow')],
-    // Images take minutes to build, and no test should wait that long. A test that lacks one fails with the reason.
-    background: {
-      name: 'images',
-      argv: [process.execPath, join(root, 'test/images.ts')],
-      kind: 'preparation',
-    },
-  },
-  {
-    parts: [
-      project('browser'),
-      project('e2e'),
-      project('local', inNamespaces),
-      project('alone', inNamespaces),
-      project('docker'),
-      project('vm'),
-      // A cluster is brought up only for its tests.
-      project('kubernetes', [join(root, 'test/with-cluster.sh')], ...(isAll ? ['nemesis/'] : [])),
-    ],
-  },
+const parts: readonly Part[] = [
+  ...['types', 'lint', 'format', 'unused'].map(check),
+  project('unit'),
+  project('smoke'),
+  project('slow'),
+  project('browser'),
+  project('local', inNamespaces),
+  project('alone', inNamespaces),
+  project('e2e'),
+  // Images take minutes to build, and no test should wait that long. A test that lacks one fails with the reason.
+  { name: 'images', argv: [process.execPath, join(root, 'test/images.ts')], kind: 'preparation' },
+  project('docker'),
+  project('vm'),
+  // A cluster is brought up only for its tests.
+  project('kubernetes', [join(root, 'test/with-cluster.sh')], ...(isAll ? ['nemesis/'] : [])),
 ];
 
-const names = stages
-  .flatMap(({ parts, background }) => (background ? [...parts, background] : parts))
-  .filter(({ kind }) => kind !== 'preparation')
-  .map(({ name }) => name);
+const names = parts.filter(({ kind }) => kind !== 'preparation').map(({ name }) => name);
 const unknown = asked.filter((name) => !['all', 'check', ...names].includes(name));
 if (unknown.length > 0) {
   console.error(`There is no part ${unknown.join(', ')}. There are: all, check, ${names.join(', ')}`);
@@ -103,20 +85,11 @@ const interrupted = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => interrupted.abort());
 
 const finished: Finished[] = [];
-for (const { parts, background } of stages)
-  await Promise.all([
-    runInOrder(parts, getPriority()),
-    runInOrder(background ? [background] : [], constants.priority.PRIORITY_LOW),
-  ]);
+for (const part of parts.filter(isAsked)) if (!interrupted.signal.aborted) finished.push(await run(part));
 report();
 
-async function runInOrder(parts: readonly Part[], priority: number): Promise<void> {
-  for (const part of parts.filter(isAsked))
-    if (!interrupted.signal.aborted) finished.push(await run(part, priority));
-}
-
 /** Runs one part with a temporary folder of its own. It fails if Labrys or a test leaves something there. */
-async function run({ name, argv, kind }: Part, priority: number): Promise<Finished> {
+async function run({ name, argv, kind }: Part): Promise<Finished> {
   // The name is short, because sockets are created in it. Nodes may run as other users.
   using folder = mkdtempDisposableSync(join(tmpdir(), 'labrys-'));
   chmodSync(folder.path, 0o1777);
@@ -124,7 +97,7 @@ async function run({ name, argv, kind }: Part, priority: number): Promise<Finish
   const flags =
     kind === 'vitest' ? ['--reporter=default', '--reporter=json', `--outputFile.json=${file}`] : [];
   const since = performance.now();
-  const { status, lines } = await execute(name, [...argv, ...flags], folder.path, priority);
+  const { status, lines } = await execute(name, [...argv, ...flags], folder.path);
   const seconds = (performance.now() - since) / 1000;
   const outcome: Outcome =
     kind === 'vitest'
@@ -147,7 +120,6 @@ async function execute(
   name: string,
   [program = '', ...args]: readonly string[],
   temporaryFolder: string,
-  priority: number,
 ): Promise<{ status: number | null; lines: readonly string[] }> {
   const child = spawn(program, args, {
     cwd: root,
@@ -156,7 +128,6 @@ async function execute(
     env: { FC_SEED: '1', FC_RUNS: '30', ...process.env, TMPDIR: temporaryFolder },
     signal: interrupted.signal,
   });
-  if (child.pid !== undefined) setPriority(child.pid, priority);
   const lines: string[] = [];
   const print = (line: string): void => {
     lines.push(line);
