@@ -609,8 +609,8 @@ export class Nemesis {
   }
 
   /**
-   * Returns a counter for this kind of fault. The counter starts at a random value, which the seed determines, and
-   * increases with each injection. See {@link FaultContext.turn}.
+   * Returns the counter with which a fault cycles through its targets. It is the fault's `turn` in the plan, plus an
+   * offset that the seed determines. See {@link FaultContext.turn}.
    */
   #turnOf({ fault, turn = 0 }: ScheduledFault): number {
     return seeded(this.#request.plan.seed).fork(`turns of ${fault}`).below(1000) + turn;

@@ -69,9 +69,10 @@ export class OperationErrors {
   }
 
   /**
-   * Returns the reason that the run cannot succeed, if there is one. This is the case if a client method has thrown the
-   * same exception in all of its first calls, or if every operation has failed in the same way for several seconds. The
-   * second condition is ignored if `mayBeFault` is true, because a fault could explain the failures.
+   * Returns the reason that the run cannot succeed, if there is one. This is the case if all of the first calls of a
+   * client method have thrown the same programming error, such as a `TypeError`, or if every operation has failed in
+   * the same way for several seconds. The second condition is ignored if `mayBeFault` is true, because a fault could
+   * explain the failures.
    */
   hopeless(mayBeFault: boolean): string | undefined {
     for (const [f, { ok, failed, errors }] of this.#operations) {
@@ -90,7 +91,7 @@ export class OperationErrors {
 
   /**
    * The errors that a user can probably fix, most frequent first, in the form `174 × read: status 404`. They include
-   * exceptions in client methods, and all errors of operations that never succeeded.
+   * programming errors in client methods, such as a `TypeError`, and all errors of operations that never succeeded.
    */
   get lines(): readonly string[] {
     return [...this.#operations]

@@ -11,8 +11,8 @@ const ANY_SUFFIX = /r\d{14,}$/;
 
 /**
  * Wraps the clients of a system that existed before the run, and so may contain data from earlier runs. Each run gets
- * its own keys: for example, `x3` in the history is `x3r20261222` in the system. This applies to the keys of operations
- * and of transaction steps.
+ * its own keys: for example, `x3` in the history is `x3r202612220214077` in the system. This applies to the keys of
+ * operations and of transaction steps.
  *
  * An operation without a key may return a list of keys, or a list of events that each begin with a key. The entries
  * that belong to other runs are removed from such a list.

@@ -77,7 +77,10 @@ export interface DriveSummary {
   readonly faults: FaultCounts;
   /** The crashes that were not caused by a fault. */
   readonly crashes: readonly Crash[];
-  /** The number of writes and role changes. In the simulation, it also includes the messages between nodes. */
+  /**
+   * The number of events that could have triggered a fault. These are the invocations and acknowledgments of writes,
+   * the role changes and, in the simulation, the messages between nodes.
+   */
   readonly events: number;
   readonly loop: LoopDelay;
   /** The time from the start of the main phase to the end of the run, in seconds. */

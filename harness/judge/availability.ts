@@ -8,7 +8,7 @@ import { count, moment, plural } from './operation-phrases.ts';
 /** A summary of the operations that failed or received no response before their deadline. */
 export interface UnavailableOperations {
   readonly operations: number;
-  /** A description of the first such operation, such as `a read at n1 at 4.177 s: no answer in 5000 ms`. */
+  /** A description of the first such operation, such as `read at n1, at 4.177 s: no answer in 5000 ms`. */
   readonly first?: string;
 }
 
@@ -37,8 +37,8 @@ interface AvailabilityStatistics {
 }
 
 /**
- * Checks whether enough operations succeeded to satisfy `--availability`. A run that ended early or had a crash is not
- * judged on its availability.
+ * Checks whether enough operations succeeded to satisfy `--availability`. A run that ended early is not judged on its
+ * availability. If a node crashed, low availability still prevents a pass, but does not count as a violation.
  */
 export function availabilityFindings(
   { requires }: Plan,

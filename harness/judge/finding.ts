@@ -12,6 +12,9 @@ export interface Finding extends EvidenceLine {
   readonly reason?: string;
   /** True if a pass requires this evidence even with `--evidence basic`. */
   readonly isBasic?: true;
-  /** True if the finding exceeds a limit that the system declares, which makes it a violation. */
+  /**
+   * True if the finding is a violation, because the run exceeded a limit that the system declares, or fell short of
+   * `--availability`.
+   */
   readonly isViolation?: true;
 }

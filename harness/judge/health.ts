@@ -13,7 +13,7 @@ import { annotationsNamed, type Annotation, type AnnotationNamed } from '../reco
 export interface Health {
   /**
    * The node that acknowledged the most writes while it was isolated from all other nodes. The field is absent if no
-   * node was ever isolated.
+   * node was ever isolated, or if the workload's model allows such writes.
    */
   readonly isolated?: { readonly node: string; readonly writes: number };
   /**

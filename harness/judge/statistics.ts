@@ -58,7 +58,9 @@ export interface HistoryStatistics {
   readonly versions?: Result['versions'];
   /** The violations that were detected during the run itself, rather than by checking the history. */
   readonly violations: readonly RecordedViolation[];
-  /** The checks that were performed during the run and found no violation. */
+  /**
+   * The checks that were performed during the run and found no violation. Each of them either passed or gave no result.
+   */
   readonly checked: readonly Verdict[];
   /** The operation errors that the user can probably fix, such as `174 × read: status 404`. */
   readonly errors: readonly string[];
@@ -98,8 +100,8 @@ interface RecordedViolation extends Explained {
 }
 
 /**
- * The reason that a run did not complete. A `failed` run has no verdict, whereas an `interrupted` run merely has less
- * evidence.
+ * The reason that a run did not complete. The verdict of a `failed` run is `could-not-run` unless it found a violation,
+ * whereas an `interrupted` run merely has less evidence.
  */
 export interface CutShort {
   readonly why: 'failed' | 'interrupted';

@@ -150,10 +150,13 @@ const replaceNames = (text: string, nodes: readonly string[]): string =>
  * Advice on whether a system's client may throw a given error as `NotApplied`.
  *
  * - `wrong`: the client throws it as `NotApplied`, but a write with this error took effect.
- * - `no`: the client does not throw it as `NotApplied`, and a write with this error took effect.
- * - `perhaps`: at least {@link ENOUGH_WRITES} writes had this error, and none of them took effect.
- * - `too few`: no write with this error took effect, but there were too few such writes to be confident.
- * - `unclear`: no write with this error was found to have taken effect, but acknowledged writes were lost as well.
+ * - `no`: the client does not throw it as `NotApplied`, and a write with this error took effect. This is also the
+ *   advice if most writes with this error timed out.
+ * - `perhaps`: no write with this error took effect, and at least {@link ENOUGH_WRITES} of them were shown to be
+ *   absent.
+ * - `too few`: no write with this error took effect, but too few were shown to be absent to be confident.
+ * - `unclear`: no write with this error was found to have taken effect, but more than 1% of the acknowledged writes
+ *   were lost as well.
  */
 export const Advice = oneOf('wrong', 'no', 'perhaps', 'too few', 'unclear');
 export type Advice = TypeOf<typeof Advice>;

@@ -53,8 +53,8 @@ export interface Recorded {
 }
 
 /**
- * Runs the test and records its history. If the run ends early, the reason is recorded in the history as well. Real
- * nodes are still running when this function returns.
+ * Runs the test and records its history. If the run ends early, the reason is recorded in the history as well. A
+ * cluster of real nodes still exists when this function returns, and the caller must remove it.
  */
 export async function recordHistory(run: Running): Promise<Recorded> {
   try {
