@@ -100,11 +100,16 @@ const REAL_TOUR_PARTS = 4;
 const REAL_ROLES = ['any', 'mix', 0, 'scenario', 'mix', 1, 'scenario', 2, 'mix', 3] as const;
 /** The distance between the seeds of successive tests. It is large, so that swarms with nearby seeds have no test in common. */
 const SEED_STEP = 1_000_003;
+/**
+ * The number of successive tests whose settings complement each other. The limit keeps planning cheap in a long swarm,
+ * because planning a test replays the choices of the earlier tests in its round.
+ */
+const ROUND = 60;
 
 /**
  * Divides a swarm on real nodes into tests of about 30 s, each with its own seed, so that one unlucky choice of
- * workload, settings or faults does not determine the result. If the test is not a swarm, the result contains only that
- * test.
+ * workload, settings or faults does not determine the result. Each test also receives the seeds of the tests before it,
+ * so that it can try the settings that they left out. If the test is not a swarm, the result contains only that test.
  *
  * The first test uses the swarm's own seed. Lengthening a swarm adds tests without changing the seeds and purposes of
  * the earlier tests. Unless `outages` is given, only every fifth test and the last test check for lasting damage by
@@ -115,14 +120,16 @@ export function divideRealSwarm(options: TestOptions): readonly TestOptions[] {
   const count = Math.round(ms / TIME_MS.test);
   if (!isSwarm(nemesis) || given !== undefined || count < 2) return [options];
   const seed = seedOf(options);
-  return Array.from({ length: count }, (_, number): TestOptions => {
+  const seeds = Array.from({ length: count }, (_, number) => (seed + number * SEED_STEP) % 2 ** 32);
+  return seeds.map((ownSeed, number): TestOptions => {
     const role = REAL_ROLES[number % REAL_ROLES.length] ?? 'any';
     const faults = typeof role === 'number' ? { part: role, parts: REAL_TOUR_PARTS, seed } : role;
     return {
       ...options,
       ...(faults !== 'any' && { role: { faults } }),
       time: Math.round(ms / count),
-      seed: (seed + number * SEED_STEP) % 2 ** 32,
+      seed: ownSeed,
+      ...(number > 0 && { earlierSeeds: seeds.slice(number - (number % ROUND), number) }),
       outages: options.outages ?? (number % 5 === 4 || number === count - 1),
     };
   });

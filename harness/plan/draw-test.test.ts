@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { divideRealSwarm } from './divide-swarm.ts';
 import { drawTest } from './draw-test.ts';
 import { loadSystem, loadWorkload } from './plugins.ts';
 import type { System } from '../system.ts';
@@ -97,4 +98,23 @@ test('a system can add variations to a workload, and replace the workload’s ow
   const system = { ...(await loadSystem('leases')), workloads: { lock: { workload: 'lock', variations } } };
   const drawn = (await drawsOf(system, {})).map((one) => `${one.with?.['stalls']} ${one.with?.['hold']}`);
   expect(new Set(drawn)).toEqual(new Set(['0 7', '0.1 7']));
+});
+
+test('the first tests of a swarm on real nodes use every value of every setting', async () => {
+  const system = await loadSystem('postgresql');
+  for (let seed = 0; seed < 10; seed++) {
+    const swarm = { nemesis: 'swarm', workload: 'list-append', nodes: 1, time: 300_000, seed };
+    const tests = await Promise.all(
+      divideRealSwarm(swarm).map((one) => drawTest(system, one, one.seed ?? 0)),
+    );
+    const expectDealt = (values: readonly unknown[], valueOf: (one: TestOptions) => unknown): void =>
+      expect(tests.slice(0, values.length).map(valueOf).map(String).toSorted()).toEqual(
+        values.map(String).toSorted(),
+      );
+    for (const [name, { variations }] of Object.entries(system.options ?? {}))
+      if (typeof variations === 'object') expectDealt(variations, (one) => one.options?.[name]);
+    for (const [name, values] of Object.entries(system.workloads?.['list-append']?.variations ?? {}))
+      expectDealt(values, (one) => one.with?.[name]);
+    expectDealt([true, false], (one) => one.favorsMaintenance);
+  }
 });

@@ -2,6 +2,7 @@ import type { ModelName } from 'knossos-js';
 import { seeded, type Random } from '../random.ts';
 import type { Settings, System } from '../system.ts';
 import { defaultNodes } from './create-plan.ts';
+import { Dealer } from './dealer.ts';
 import { systemOptions } from './plugin-options.ts';
 import { workloadIn } from '../support/bound-workload.ts';
 import type { AnyWorkload } from '../workload.ts';
@@ -103,6 +104,8 @@ function drawInterval(
  * of nodes and clients, and, in the simulation, the rate. All choices are returned as options, so that they also appear
  * in the command that reproduces the run.
  *
+ * If the test has `earlierSeeds`, its choices complement the choices of those tests (see {@link Dealer}).
+ *
  * @param models the models specified by `--model`
  */
 export async function drawTest(
@@ -111,18 +114,38 @@ export async function drawTest(
   seed: number,
   models?: readonly ModelName[],
 ): Promise<TestOptions> {
+  const dealer = new Dealer();
+  for (const earlier of given.earlierSeeds ?? []) {
+    await dealTest(system, given, earlier, models, dealer);
+    dealer.nextTest();
+  }
+  return await dealTest(system, given, seed, models, dealer);
+}
+
+/**
+ * Makes the choices of {@link drawTest} for one seed. On real nodes, the dealer's choices must not depend on the test's
+ * `role`, because the earlier tests of a swarm are replayed without their own roles.
+ */
+async function dealTest(
+  system: System,
+  given: TestOptions,
+  seed: number,
+  models: readonly ModelName[] | undefined,
+  dealer: Dealer,
+): Promise<TestOptions> {
   const { runtime = 'local' } = given;
   const random = seeded(seed).fork('test');
   const target = swarmTarget(traitsOf(runtime, system));
   const { role = drawRole(seed, target) } = given;
   const shape = shapeOf(role, target);
+  const favorsMaintenance = dealer.pick('maintenance', [true, false], seeded(seed).fork('maintenance'));
   // In the simulation, all tests of a tour (a group of tests that together inject every kind of fault) share a workload
   // and system options, because these determine which faults are tolerated. A swarm on real nodes has too few tests to
   // spend a whole tour on one workload.
   const shared =
     typeof role.faults === 'object' && target !== 'real' ? seeded(role.faults.seed).fork('test') : random;
   const draw = (workloads: readonly string[]) =>
-    drawWorkload(workloads, target === 'real', shared.fork('workload'));
+    drawWorkload(workloads, target === 'real', shared.fork('workload'), dealer);
   // If consistency models are given, choose the workload before the system's options. The models restrict the choice of
   // workload, and the workload may in turn restrict the options.
   const required = given.workload ?? (models && draw(await refutingWorkloads(system, given, models)));
@@ -131,6 +154,7 @@ export async function drawTest(
     { ...given, workload: required },
     models ?? [],
     shared.fork('options'),
+    dealer,
   );
   const options = systemOptions(system, drawnOptions);
   const workload = required ?? draw(swarmWorkloadsOf(system, options));
@@ -139,7 +163,8 @@ export async function drawTest(
   const hasFixedSize = runtime === 'ssh' || (system.simulation === undefined && system.size !== undefined);
   const minNodes = system.minNodes?.({ options, bug: given.bug, runtime }, workload) ?? 1;
   const nodes =
-    given.nodes ?? (hasFixedSize ? undefined : Math.max(minNodes, random.fork('nodes').pick(shape.nodes)));
+    given.nodes ??
+    (hasFixedSize ? undefined : Math.max(minNodes, dealer.pick('nodes', shape.nodes, random.fork('nodes'))));
   const rate = system.rate ?? (shape.rates && random.fork('rate').pick(shape.rates));
   const size = nodes ?? system.size ?? defaultNodes;
   const clients =
@@ -152,11 +177,12 @@ export async function drawTest(
     ...(isApplication && { time: given.time ?? applicationTimeMs(size) }),
     workload,
     options: drawnOptions,
-    with: await drawWorkloadOptions(system, workload, options, given.with ?? {}, random.fork('with')),
+    with: await drawWorkloadOptions(system, workload, options, given.with ?? {}, random.fork('with'), dealer),
     nodes,
     // An application keeps the default number of clients. With only a few, all of them would soon be waiting for the
     // faulty service.
-    clients: given.clients ?? (isApplication ? undefined : random.fork('clients').pick(clients)),
+    clients:
+      given.clients ?? (isApplication ? undefined : dealer.pick('clients', clients, random.fork('clients'))),
     rate: given.rate ?? rate,
     nemesisInterval: given.nemesisInterval ?? drawInterval(role, target, random.fork('interval')),
     // Let faults take down a majority, unless the test runs a random mix of faults. Scenarios need this for most of
@@ -164,6 +190,7 @@ export async function drawTest(
     // single node.
     quorum: given.quorum ?? (role.faults === 'mix' ? undefined : 'always'),
     outages: given.outages ?? true,
+    ...(target === 'real' && { favorsMaintenance }),
     ...(target === 'real' && size === 1 && forOneServer(given)),
   };
 }
@@ -199,6 +226,7 @@ function drawSystemOptions(
   given: TestOptions,
   models: readonly ModelName[],
   random: Random,
+  dealer: Dealer,
 ): Pairs {
   const pairs = { ...given.options };
   const keptWith = (options: Pairs): readonly ModelName[] =>
@@ -214,7 +242,7 @@ function drawSystemOptions(
     const choices = all.filter((value) =>
       keptWith(pairs).every((model) => keptWith({ ...pairs, [name]: value }).includes(model)),
     );
-    if (choices.length > 0) pairs[name] = random.fork(name).pick(choices);
+    if (choices.length > 0) pairs[name] = dealer.pick(`option ${name}`, choices, random.fork(name));
   }
   return pairs;
 }
@@ -247,10 +275,16 @@ async function refutingWorkloads(
  * the most bugs. The first three are used in most of the simulated tests, and the first is used in half of the tests on
  * real nodes.
  */
-function drawWorkload(workloads: readonly string[], isReal: boolean, random: Random): string | undefined {
+function drawWorkload(
+  workloads: readonly string[],
+  isReal: boolean,
+  random: Random,
+  dealer: Dealer,
+): string | undefined {
   if (workloads.length === 0) return undefined;
-  const [first, share] = isReal ? [1, 0.5] : [3, 0.85];
-  return random.pick(random.fraction() < share ? workloads.slice(0, first) : workloads);
+  if (!isReal) return random.pick(random.fraction() < 0.85 ? workloads.slice(0, 3) : workloads);
+  const isFirst = dealer.pick('first workload', [true, false], random);
+  return isFirst ? workloads[0] : dealer.pick('workload', workloads, random);
 }
 
 /**
@@ -263,6 +297,7 @@ async function drawWorkloadOptions(
   options: Readonly<Record<string, string>>,
   given: Pairs,
   random: Random,
+  dealer: Dealer,
 ): Promise<Pairs> {
   if (requested === undefined) return given;
   const {
@@ -279,7 +314,7 @@ async function drawWorkloadOptions(
   const drawn = Object.entries({ ...variations, ...ofSystem }).flatMap(([name, choices = []]) =>
     Object.hasOwn(set, name) || choices.length === 0
       ? []
-      : [[name, random.fork(name).pick(choices) as Pairs[string]] as const],
+      : [[name, dealer.pick(`with ${name}`, choices, random.fork(name)) as Pairs[string]] as const],
   );
   return { ...given, ...Object.fromEntries(drawn) };
 }

@@ -15,14 +15,15 @@ const capabilities = new Set<Capability>(['kill', 'pause', 'cut', 'shape', 'cloc
 interface Given extends Partial<FaultTarget> {
   readonly system?: Partial<System>;
   readonly seed?: number;
+  readonly favorsMaintenance?: boolean;
 }
 
-const selected = (nemesis: string, { system, seed = 1, ...target }: Given = {}) =>
+const selected = (nemesis: string, { system, seed = 1, favorsMaintenance, ...target }: Given = {}) =>
   selectFaults(
     {
       nemesis,
       system: { name: 'store', ...system },
-      options: { seed },
+      options: { seed, favorsMaintenance },
       settings: { options: {} },
     } as ResolvedTest,
     {
@@ -128,14 +129,16 @@ test.each([
 
 test('a real swarm runs maintenance commands beside other faults, and always on a single server', async () => {
   const system = { admin: { compact: { about: 'compacts the data', run: async () => 'compacted' } } };
-  const withOthers = async (nodes: number): Promise<number> => {
+  const withOthers = async (nodes: number, favorsMaintenance: boolean): Promise<number> => {
     let count = 0;
     for (let seed = 0; seed < 40; seed++) {
-      const { chosen } = await selected('swarm', { system, nodes, seed });
+      const { chosen } = await selected('swarm', { system, nodes, seed, favorsMaintenance });
       count += Number(chosen.length > 1 && chosen.some(({ fault }) => fault.name === 'admin'));
     }
     return count;
   };
-  expect(await withOthers(1)).toBe(40);
-  expect(await withOthers(3)).toSatisfy((count: number) => count > 10 && count < 30);
+  expect(await withOthers(1, false)).toBe(40);
+  expect(await withOthers(1, true)).toBe(40);
+  expect(await withOthers(3, false)).toBe(0);
+  expect(await withOthers(3, true)).toBe(40);
 });

@@ -161,12 +161,14 @@ function drawSwarm(
   const faults = [...new Set(candidates.map(({ fault }) => fault))].filter(
     ({ minNodes = 1 }) => minNodes <= nodes,
   );
+  const { favorsMaintenance = false } = options;
   const drawn = isOneServer(target)
-    ? drawForOneServer(faults, options.seed, target.hasTransactions)
+    ? drawForOneServer(faults, options.seed, favorsMaintenance && target.hasTransactions === true)
     : isApplication
       ? drawForApplication(faults, options.seed, nodes)
       : drawFaults(faults, options.seed, swarmTarget(traits), nodes, options.role);
-  const all = traits.hasVirtualTime ? drawn : withMaintenance(drawn, faults, options.seed, nodes);
+  // A single server always gets maintenance commands, because few other faults apply to it.
+  const all = favorsMaintenance || isOneServer(target) ? withMaintenance(drawn, faults) : drawn;
   // Only a few scenarios apply to a system that cannot work without every one of its nodes, so each test of such a
   // system has time to run them all.
   const isChosen = (fault: Fault): boolean =>

@@ -131,21 +131,11 @@ function faultsOfPart(
   return plain.filter((fault) => kinds.has(fault));
 }
 
-/** The fraction of tests on a real cluster that run maintenance commands between their other faults. */
-const WITH_MAINTENANCE = 0.5;
-
 /**
- * Randomly adds the system's maintenance commands, such as compaction, to the faults of a test on real nodes. Such
- * commands are routine in production, and their bugs often show only together with another fault. They are always added
- * for a single server, because few other faults apply to it.
+ * Adds the system's maintenance commands, such as compaction, to the faults of a test on real nodes. Such commands are
+ * routine in production, and their bugs often show only together with another fault.
  */
-export function withMaintenance(
-  drawn: readonly Fault[],
-  supported: readonly Fault[],
-  seed: number,
-  nodes: number,
-): readonly Fault[] {
-  if (nodes > 1 && seeded(seed).fork('maintenance').fraction() >= WITH_MAINTENANCE) return drawn;
+export function withMaintenance(drawn: readonly Fault[], supported: readonly Fault[]): readonly Fault[] {
   return supported.filter((fault) => drawn.includes(fault) || isMaintenance(fault));
 }
 
@@ -156,23 +146,16 @@ export const hasTransactions = (workload: Pick<AnyWorkload, 'models'> | undefine
 const isMaintenance = ({ needsFeatures = [] }: Fault): boolean => needsFeatures.includes('admin');
 
 /**
- * When transactions are tested on a single server, this fraction of the tests runs maintenance commands and no other
- * faults.
- */
-const ONLY_MAINTENANCE = 0.5;
-
-/**
  * Chooses the faults for a test of a single real server. The common faults keep the server down for much of the time,
- * but transactions race with maintenance commands only while the server is busy. Some tests with transactions therefore
- * run maintenance commands and no other faults.
+ * but transactions race with maintenance commands only while the server is busy. If `isQuiet` is true, the test
+ * therefore runs maintenance commands and no other faults.
  */
 export function drawForOneServer(
   supported: readonly Fault[],
   seed: number,
-  isTransactional = false,
+  isQuiet: boolean,
 ): readonly Fault[] {
   const maintenance = supported.filter(isMaintenance);
-  const isQuiet = isTransactional && seeded(seed).fork('maintenance').fraction() < ONLY_MAINTENANCE;
   return isQuiet && maintenance.length > 0 ? maintenance : drawForApplication(supported, seed, 1);
 }
 

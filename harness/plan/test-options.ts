@@ -357,6 +357,10 @@ export type TestOptions = {
    * that reproduces the test lists the resulting faults and settings explicitly.
    */
   readonly role?: SwarmRole;
+  /** The seeds of the preceding tests in a swarm on real nodes. This test's settings are chosen to complement theirs. */
+  readonly earlierSeeds?: readonly number[];
+  /** True if a swarm on real nodes chose this test to exercise the system's maintenance commands. Half of its tests do. */
+  readonly favorsMaintenance?: boolean;
 };
 
 /** Extracts an option's long flag, such as `--workload` from `-w, --workload <name>`. */

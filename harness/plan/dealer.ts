@@ -1,0 +1,55 @@
+import type { Random } from '../random.ts';
+
+/** Maps each setting of one test to its value. A setting is identified by its name and its list of choices. */
+type Hand = Map<string, unknown>;
+
+/**
+ * Chooses the settings of successive tests so that a few tests cover many combinations. A swarm on real nodes has time
+ * for only about ten tests, and independent random choices would often omit a value, or repeat the same combination.
+ *
+ * The choices of a setting are dealt like a deck of cards: no entry of the list is used again until all entries have
+ * been used. A value that is listed twice is therefore chosen twice as often. Among the remaining entries, the dealer
+ * prefers the value that has least often been combined with the current test's other settings. This is a greedy
+ * construction of a covering array, similar to AETG (Cohen et al., 1997), so it does not guarantee every pair.
+ */
+export class Dealer {
+  readonly #earlier: Hand[] = [];
+  #current: Hand = new Map();
+
+  /**
+   * Chooses the value of a setting for the current test. `random` breaks ties, so in the first test the result equals
+   * `random.pick(choices)`. Values are compared with `===`. Throws a `RangeError` if there are no choices.
+   *
+   * The time is proportional to the product of the numbers of earlier tests, settings and choices.
+   */
+  pick<T>(name: string, choices: readonly T[], random: Random): T {
+    const setting = JSON.stringify([name, choices]);
+    const uses = this.#earlier.filter((hand) => hand.has(setting));
+    const deck = [...choices];
+    for (const hand of uses.slice(uses.length - (uses.length % choices.length)))
+      deck.splice(deck.indexOf(hand.get(setting) as T), 1);
+    const costs = deck.map((value) => this.#repetition(uses.filter((hand) => hand.get(setting) === value)));
+    const lowest = Math.min(...costs);
+    const value = random.pick(deck.filter((_, i) => costs[i] === lowest));
+    this.#current.set(setting, value);
+    return value;
+  }
+
+  /** Ends the current test. Later calls of {@link pick} choose the settings of the next test. */
+  nextTest(): void {
+    this.#earlier.push(this.#current);
+    this.#current = new Map();
+  }
+
+  /**
+   * Measures how much the current test would repeat the given tests, which all used the same candidate value. Every
+   * pair of settings that would not be new counts as 1. Triples count for less, so they mostly break ties.
+   */
+  #repetition(hands: readonly Hand[]): number {
+    const settings = [...this.#current];
+    const shared = hands.map((hand) => settings.filter(([name, value]) => hand.get(name) === value));
+    const pairs = new Set(shared.flat()).size;
+    const triples = shared.reduce((sum, { length }) => sum + (length * (length - 1)) / 2, 0);
+    return Math.min(1, hands.length) + pairs + triples / (settings.length + 1);
+  }
+}
