@@ -13,8 +13,8 @@ test.skipIf(!unlessInside.here)(
     const { context } = faultContexts(testbed);
     for (let seed = 1; seed <= 3; seed++) {
       const injection = await clock.inject(context(seed), 'monotonic-slow');
-      // Restart the affected nodes during the fault. Their new processes start with correct clocks, which the fault
-      // slows down only once it has found them.
+      // Restart the affected nodes during the fault. The new processes start with correct clocks, and run at normal
+      // speed until the fault discovers them.
       for (const node of nodes.filter(({ name }) => injection.nodes.includes(name))) {
         await node.kill();
         await node.start();

@@ -19,8 +19,8 @@ describe.skipIf(!engine)(`docker${unless}`, () => {
   });
   afterAll(async () => (await cluster)?.[Symbol.asyncDispose]());
 
-  // For each capability, only the first fault that needs it gets the full conformance tests, and later faults get the
-  // brief ones. Each fault is tested with a single variant, because the in-memory tests cover all variants.
+  // For each capability, we run the full conformance tests only on the first fault that needs it, and the brief tests
+  // on later faults. Each fault is tested with a single variant, because the in-memory tests cover all variants.
   const tested = new Set<Capability>();
   for (const { fault, ...options } of realNodeFaults) {
     const brief = options.brief === true || fault.needs.every((need) => tested.has(need));

@@ -37,7 +37,7 @@ const capabilities = new Set<Capability>([
   'disk',
   'write',
 ]);
-/** The faults that have variants which target a role. */
+/** The faults whose variants can target a role. */
 const targeted: readonly Fault[] = [partition, kill, pause];
 
 for (const size of [3, 5])

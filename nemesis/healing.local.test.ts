@@ -16,7 +16,8 @@ import { realNodeFaults } from './testing/real-node-faults.ts';
 const { runtime, unavailable } = await availableLocalRuntime();
 const faults = realNodeFaults.map(({ fault }) => fault);
 /**
- * The number of rounds of random faults. To change it and the first seed, set variables such as `BATTLES=50 FROM=100`.
+ * The number of rounds of random faults. The environment variables BATTLES and FROM set this number and the first seed,
+ * as in `BATTLES=50 FROM=100`.
  */
 const rounds = Number(process.env['BATTLES'] ?? 3);
 const firstSeed = Number(process.env['FROM'] ?? 1);
@@ -69,10 +70,10 @@ test.skipIf(unlessDisks !== '')(
     await expect
       .poll(() => machineState().filter((line) => !before.includes(line)), { timeout: 5000 })
       .toEqual([]);
-    // Only the nodes' data directories remain. Labrys finds them through the claim files that they contain.
+    // Only the nodes' data directories remain. Each contains a `claim.json` file, through which Labrys finds it.
     vi.stubEnv('TMPDIR', scratch);
     const leftovers = () => localMaintenance.leftovers();
-    // The last thread of the harness may still be closing files.
+    // We poll, because the last thread of the killed harness may still be closing files.
     await expect
       .poll(
         async () =>

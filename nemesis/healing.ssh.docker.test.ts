@@ -11,7 +11,8 @@ import { realNodeFaults } from './testing/real-node-faults.ts';
 const { engine, unless } = await findTestEnvironment();
 const faults = realNodeFaults.map(({ fault }) => fault);
 /**
- * The number of rounds of random faults. To change it and the first seed, set variables such as `BATTLES=50 FROM=100`.
+ * The number of rounds of random faults. The environment variables BATTLES and FROM set this number and the first seed,
+ * as in `BATTLES=50 FROM=100`.
  */
 const rounds = Number(process.env['BATTLES'] ?? 1);
 const firstSeed = Number(process.env['FROM'] ?? 1);

@@ -13,8 +13,8 @@ import { wrongClocks } from './testing/wrong-clocks.ts';
 import { allLinks, sameLink } from './shared/shapes.ts';
 
 /**
- * Decides by brute force whether a majority is connected. It tries every subset that is a majority, and every node in
- * it as the node that reaches all the others.
+ * Returns whether some node can reach a majority of the cluster. It uses brute force, trying every majority and every
+ * node within that majority.
  */
 function hasMajority(nodes: readonly string[], cut: readonly Link[], out: ReadonlySet<string>): boolean {
   const connected = (a: string, b: string): boolean =>

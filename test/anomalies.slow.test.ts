@@ -60,7 +60,7 @@ test('the functions that create anomalies are found, and the kinds that cannot b
   const { makers, unresolved: elsewhere } = kindsInSources(root);
   expect(makers).toEqual(expect.arrayContaining(['anomaly 0', 'invalidBalance 0']));
   expect(elsewhere).toEqual([
-    // Here the kind of anomaly is not a literal, because it is copied from another finding.
+    // In this file, the kind of anomaly is not a string literal, because it is copied from another finding.
     'checkers/src/transactions/findings.ts: kind',
     // These kinds are the names of cycles, which the next test covers.
     'checkers/src/transactions/lists/list-append.ts: anomaly.name',
@@ -91,15 +91,18 @@ test('every name of a circle of transactions is on the page', () => {
   expect([...names].flatMap(parts).filter((part) => part !== undefined && !shown.has(part))).toEqual([]);
 });
 
-/** Returns whether a shown kind matches a pattern. For example, `not *-atomic` matches `not 2-atomic`. */
+/**
+ * Returns whether the kind of anomaly `shown` matches the pattern `kind`. For example, `not 2-atomic` matches
+ * `not *-atomic`.
+ */
 function matches(kind: string, shown: string): boolean {
   const [before, after] = kind.split('*');
   return after === undefined ? shown === kind : shown.startsWith(before as string) && shown.endsWith(after);
 }
 
 /**
- * Finds the numbers in the description of an anomaly that cannot be traced to its operations. It verifies and removes
- * each mention of a client, time, duration, transaction, value or count, after which no digit should remain.
+ * Returns the numbers in an anomaly's description that do not match the anomaly's operations. The function verifies and
+ * removes each mention of a client, time, duration, transaction, value or count, after which no digit should remain.
  */
 function unexplained({ sentence, operations, history }: DescribedAnomaly): string[] {
   const seconds = operations.flatMap(({ call, return: end }) => (end === undefined ? [call] : [call, end]));
@@ -137,7 +140,7 @@ function unexplained({ sentence, operations, history }: DescribedAnomaly): strin
     [/\bT(\d+)\b/g, (id) => operations.some((operation) => operation.id === Number(id))],
     [/\b(\d+\.\d{3}) s\b/g, (at) => seconds.some((time) => time.toFixed(3) === at)],
     [
-      // The wait for a lost job is measured up to the time when the queue accepts its last job.
+      // For a lost job, the reported waiting time ends when the last job is added to the queue.
       /\bin the (\d+) ms after it was due/g,
       (ms) => {
         const adds = [...history].filter(({ f }) => f === 'add');

@@ -13,7 +13,10 @@ const pictures = picturesOf(
   readFileSync(join(import.meta.dirname, '../docs/reference/anomalies.md'), 'utf8'),
 );
 
-/** Returns what a report shows for a picture. In the table, highlighted cells are followed by `*`. */
+/**
+ * Returns the figure and the table that a report shows for a history diagram. In the table, highlighted cells are
+ * followed by `*`.
+ */
 async function shown(picture: Picture) {
   const { anomaly: found, history } = await describePicture(picture);
   const proof = proofOf({
@@ -39,7 +42,7 @@ const documented = (checker: string, kind: string) =>
     pictures.find((each) => each.checker === checker && each.caption.startsWith(`*${kind}:*`)) as Picture,
   );
 
-/** Draws a picture in which the given clients perform the given operations one after another. */
+/** Builds a history diagram in which the given clients perform the given operations one after another. */
 function drawn(checker: string, ...operations: readonly (readonly [client: string, text: string])[]) {
   const lines = new Map<string, string>();
   let column = 0;

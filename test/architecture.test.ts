@@ -5,8 +5,8 @@ import { expect, test } from 'vitest';
 const root = join(import.meta.dirname, '..');
 
 /**
- * The directories that every part of the harness and every plug-in may import. `harness` stands for the contracts,
- * which are the files at its top level.
+ * The directories that every part of the harness and every plug-in may import. The entry `harness` covers only the
+ * files at the top level of that directory, which define the shared interfaces.
  */
 const COMMON = ['checkers', 'harness', 'harness/support'];
 const harness = (...folders: readonly string[]): readonly string[] => [
@@ -136,8 +136,8 @@ test('the driver and the judge ask for the traits of a runtime, and never which 
 });
 
 test('the engine names no fault', () => {
-  // We cannot search for these fault names, because they are also the names of capabilities, system features or terms
-  // of other programs.
+  // We cannot search the source for these fault names, because they have other meanings too. They are also
+  // capabilities, system features, or terms that other programs use.
   const ambiguous = [
     'kill',
     'pause',

@@ -7,8 +7,8 @@ import { historyFromPicture } from '../checkers/src/testing/history-from-picture
 const page = readFileSync(join(import.meta.dirname, '../docs/consistency.md'), 'utf8');
 
 /**
- * The pictures on the page. Each is a code block that starts with ```history, the name of the checker and its options,
- * and is followed by the expected result.
+ * The history diagrams in docs/consistency.md. Each is a code block whose opening line gives the language `history`,
+ * the name of the checker, and its options. The expected result follows the block.
  */
 const pictures = [...page.matchAll(/^```history (\S+) ?(.*)\n([\s\S]*?)^```\n\n?((?:^> .*\n)*)/gm)].map(
   ([, name, options, picture, caption]) => ({

@@ -7,7 +7,8 @@ import { afterAll, expect, test } from 'vitest';
 
 const page = readFileSync(join(import.meta.dirname, '../docs/reference/differences-from-elle.md'), 'utf8');
 /**
- * The histories on the page. The first line of each gives the level to check and the verdict that Labrys should reach.
+ * The histories in differences-from-elle.md. The opening line of each code block gives the isolation level to check and
+ * the verdict that Labrys should reach.
  */
 const histories = [...page.matchAll(/^```edn (.*)\n([\s\S]*?)^```$/gm)].map(([, line = '', text = '']) => ({
   level: /level=(\S+)/.exec(line)?.[1],

@@ -1,6 +1,6 @@
 /**
- * These tests compare the `canBe` states of each checker that reports them with a search over all orders of the
- * anomaly's operations.
+ * Some checkers report `canBe`, the states that an object could have been in. These tests compare those states with the
+ * result of trying all orders of the anomaly's operations.
  */
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -49,10 +49,7 @@ const set: Omit<Specification, 'checker'> = {
   },
 };
 
-/**
- * Maps each response about a transaction, as JSON, to the decision that the transaction must reach for that response to
- * be correct.
- */
+/** Maps each response to the decision that it implies for the transaction. The keys are the responses as JSON. */
 const DECISIONS: Readonly<Record<string, string>> = {
   '"commit"': 'commit',
   '"abort"': 'abort',
@@ -132,8 +129,8 @@ const histories = (operation: fc.Arbitrary<Drawn>): fc.Arbitrary<History> =>
     });
 
 /**
- * Returns the possible states after the event `now`. It considers all legal orders of the operations that have
- * returned, together with any subset of the others that have been invoked.
+ * Returns the possible states after the event `now`. It considers every legal order that contains all completed
+ * operations and any subset of the operations in progress.
  */
 function statesAfter(
   now: number,

@@ -1,6 +1,6 @@
 /**
  * These tests rename the keys and values in histories that have violations, and check that nothing but those names
- * changes in the terminal output, `result.json` and the HTML report. The histories are the pictures in
+ * changes in the terminal output, `result.json` and the HTML report. The histories are the diagrams in
  * `docs/reference/anomalies.md`, which show every kind of anomaly of every workload.
  *
  * Each history is reported twice: once with names that resemble the words of a report, and once with the same names in
@@ -112,8 +112,8 @@ function renamed(history: History, names: readonly string[], hasOpaqueValues: bo
 }
 
 /**
- * Returns everything that a user sees when a history is checked. The texts in the page's timeline are unpacked, and
- * escaped characters are decoded.
+ * Returns everything that a user sees when a history is checked. In the HTML report, the embedded timeline data is
+ * decompressed, and escaped characters are decoded.
  */
 async function reportsOn(picture: Picture, names: readonly string[]) {
   const drawn = historyOf(picture);
@@ -155,8 +155,8 @@ const pictures = picturesOf(
 
 test.each(pictures)('$checker: the report of "$caption" changes in its names only', async (picture) => {
   expect.hasAssertions();
-  // Most explanations mention only the first key and its first values, which get the first names in the list. We
-  // therefore try the list in two positions.
+  // Most explanations mention only the first key and its first values, which are assigned the first names in the list.
+  // We therefore try the list twice, once shifted by one position.
   for (const first of [0, 1]) await expectOnlyNamesToChange(picture, ['x', ...NAMES].slice(first));
 });
 

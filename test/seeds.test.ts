@@ -31,8 +31,8 @@ const hashOf = (value: unknown): string =>
   createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 12);
 
 /**
- * Runs a test, and returns its line for `seeds.txt`. The hashes do not cover any sentence that Labrys writes, so that
- * the wording can change.
+ * Runs a test, and returns its line for `seeds.txt`. The hashes in that line exclude the messages that Labrys writes,
+ * so that their wording is free to change.
  */
 async function lineOf(system: string, options: TestOptions, seed: number): Promise<string> {
   const prepared = await prepare(system, { runtime: 'sim', time: 6000, rate: 40, seed, ...options });

@@ -3,7 +3,10 @@ import consumers, { type ConsumerOps } from './consumers.ts';
 import { workloadConformance } from './testing/conformance.ts';
 import type { Reference } from './testing/simulate.ts';
 
-/** Creates logs that each track a committed position. Some of the mistakes happen on every 20th commit. */
+/**
+ * Creates logs that each track a committed offset. `mistake` selects a bug. Some of the bugs affect only every 20th
+ * commit.
+ */
 function logs(
   mistake?: 'commits too much' | 'commits to all logs' | 'loses an entry',
 ): Reference<ConsumerOps> {

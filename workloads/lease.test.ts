@@ -5,7 +5,10 @@ import type { Reference } from './testing/simulate.ts';
 
 const OPTIONS = { ttl: 40, renewals: 5, within: 200 };
 
-/** Creates a service whose leases expire on time. Some of the mistakes affect only every tenth lease. */
+/**
+ * Creates a service whose leases expire on time. `mistake` selects a bug. Some of the bugs affect only every tenth
+ * lease.
+ */
 function leaseService(
   mistake?: 'forgets renewals' | 'never ends' | 'renews what has ended',
 ): Reference<LeaseOps> {

@@ -17,7 +17,8 @@ interface Flaws {
 }
 
 /**
- * Creates locks that simulate a lease: a lock becomes free once 7 acquires have been rejected since it was last used.
+ * Creates locks with a simulated lease. A lock expires after seven acquires have been rejected since its holder last
+ * used it.
  */
 function locks({ barges, forgetsTokens, letsAnybodyIn, never, releasesAny }: Flaws = {}): Reference<LockOps> {
   const held = new Map<Key | undefined, { readonly token: number; refusals: number }>();
@@ -143,7 +144,7 @@ test('two holders of one lock both use it before any other process continues', (
   expect([next(2, 1), next(0, 1)]).toEqual(['wait', 'use']);
   acquire(1, 2);
   expect([next(1, 3), next(2, 3), next(0, 3)]).toEqual(['use', 'wait', 'use']);
-  // A holder that never gets another turn does not block the other processes.
+  // A lock holder that is never scheduled again does not block the other processes forever.
   acquire(2, 4);
   expect([next(3, 5), next(3, 500)]).toEqual(['wait', 'acquire']);
 });

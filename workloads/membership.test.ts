@@ -44,8 +44,8 @@ test('the final phase queries all nodes before, during and after a silence', () 
   const silence = operations.find(({ f }) => f === 'silence');
   const settled = operations.filter(({ f }) => f === 'settled').map(({ ms }) => ms);
   expect(settled).toHaveLength(12);
-  // We expect reads at three points: before the silence, once the silence must have been detected, and once its end
-  // must have been detected.
+  // The `silence` operation makes a node unresponsive for a while. We expect reads at three points: before it begins,
+  // when the cluster must have detected the failure, and when the cluster must have detected the recovery.
   const began = silence?.ms ?? expect.unreachable();
   expect(settled.filter((ms) => ms < began)).toHaveLength(3);
   expect(settled.filter((ms) => ms > began + 2000 && ms < began + 3500)).toHaveLength(6);

@@ -15,8 +15,8 @@ workloadConformance(uniqueIds, {
 });
 
 /**
- * Creates an id generator that returns 2, 4, 6 and so on, except that every `late` operations it returns a smaller odd
- * number.
+ * Creates an id generator that returns 2, 4, 6 and so on. Once in every `late` calls, it returns a smaller, odd number
+ * instead.
  */
 function sequence(late: number): () => number {
   let operations = 0;

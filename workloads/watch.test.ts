@@ -20,7 +20,7 @@ test.each([1, 2, 3])(
   'dedicated watchers are at every node, and the other clients keep writing (seed %i)',
   (seed) => {
     const all = invocations({ dedicated: 0.5 }, seed);
-    // A replacement process has the number of its predecessor plus the number of clients.
+    // When a client's process is replaced, the new process id is the old id plus the number of clients.
     const clients = [...Map.groupBy(all, ({ process }) => process % 12).values()];
     const dedicated = clients.filter((own) => own.every(({ f }) => f === 'watch'));
     expect(dedicated.map(([first]) => first?.node).toSorted()).toEqual(['n1', 'n1', 'n2', 'n2', 'n3', 'n3']);

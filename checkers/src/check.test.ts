@@ -49,7 +49,8 @@ test.each([
   const events = [...done(1, 'read', undefined, value), ...fresh];
   const checker = linearizable({ ...register, initial });
   expect((await check(events, checker)).valid).toBe(valid);
-  // Append a stale read. The checker must report it, unless it could not interpret the first read.
+  // Append a stale read to the history. The checker must report it, unless the first read's unexpected value has
+  // already made the verdict unknown.
   expect((await check([...events, ...stale], checker)).valid).toBe(valid === 'unknown' ? valid : false);
 });
 

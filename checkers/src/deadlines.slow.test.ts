@@ -3,8 +3,8 @@ import { checkers, checkersOf, MODEL_NAMES, sessions, type Verdict } from './ind
 import { checkerCases, type CheckerCase } from './testing/checker-cases.ts';
 
 /**
- * A checker meets its deadline to within 100 ms if it reads the clock often enough. The clock in these tests therefore
- * stands still and counts how often it is read, and the deadline passes after a given number of readings.
+ * A checker meets its deadline to within 100 ms if it reads the clock often enough. These tests therefore use a fake
+ * clock that counts how often it is read, and that jumps past the deadline after a given number of readings.
  * bench/checkers-deadlines.ts measures the actual delay in milliseconds.
  */
 const OPERATIONS = 20_000;
@@ -15,8 +15,8 @@ const REASON = /^out of (time|memory).* after .*\d+.*\. Proven so far: .+\. Try 
 test('every named checker has a case', () => {
   const names = checkerCases.map(({ checker, model }) => model ?? checker.name);
   for (const [name, make] of checkers) {
-    // The command line's `sessions` checker checks all guarantees, but the test case uses `sessions()` with its default
-    // options, which checks only four and therefore has a different name.
+    // On the command line, `sessions` checks all session guarantees. The test case calls `sessions()` with its default
+    // options, so its checker covers only four guarantees and has a different name.
     const checkerName = name === 'sessions' ? sessions().name : make().name;
     expect(names).toContain(checkerName === 'linearizable' ? name : checkerName);
   }

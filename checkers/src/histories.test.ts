@@ -6,8 +6,8 @@ import { casRegister, kv, linearizable, multiRegisterFrom, readHistory, setFull,
 import { unlimited } from './linearizable/testing/reference-comparison.ts';
 
 /**
- * The directory of histories that public projects recorded, and whose verdicts are known. They are not part of this
- * repository. The environment variable LABRYS_HISTORIES names the directory, in which MANIFEST.json lists each file
+ * A directory of histories with known verdicts, which were recorded by public projects and are not part of this
+ * repository. The environment variable LABRYS_HISTORIES gives its path. The directory's MANIFEST.json lists each file
  * with its verdict.
  */
 const folder = process.env['LABRYS_HISTORIES'];

@@ -23,7 +23,8 @@ import { checkSequential } from './sequential/sequential.ts';
 type Answers = Readonly<Record<string, Verdict['valid']>>;
 
 /**
- * Implications between consistency models that are decided by different checkers, which do not share their code.
+ * For each consistency model, the weaker models that it implies. The checkers for these models do not share code, so
+ * their verdicts can be tested against each other.
  *
  * ```
  *  linearizable ═ strict serializable (transactions of one step) ─┐
@@ -187,8 +188,8 @@ test('lists: linearizability equals strict serializability of one-step transacti
 });
 
 /**
- * Rewrites a history so that a client keeps its process after an operation with an unknown outcome, instead of getting
- * a new one.
+ * Rewrites a history so that each client keeps its process id after an operation with an unknown outcome. Normally, the
+ * client would continue under a new id.
  */
 function reuseProcesses({ length, outcome, process }: History, clients: number): void {
   const successors: number[] = [];

@@ -42,8 +42,8 @@ const registers =
 const linearizableWith = (model: unknown): Checker => linearizable(model as Model<Operations, unknown>);
 
 /**
- * Violations of real-time order in a register. Crashed writes cannot explain them, because each value is written once
- * by a completed write, and `null` is never written.
+ * Violations of real-time order in a register. Writes with unknown outcomes cannot explain them, because each value
+ * involved is written exactly once, by a completed write, and `null` is never written.
  */
 const registerViolations: Row['injections'] = {
   'stale read of a value overwritten before the read began': ({ input, key }) =>
@@ -72,8 +72,8 @@ function write(value: number, key: Key | undefined): AddedOperation {
 }
 
 /**
- * Violations for queues, stacks and priority queues. They rely on elements being unique, and on no operation still
- * pending at the end that could have taken the element.
+ * Violations for queues, stacks and priority queues. They assume that elements are unique, and that no unfinished
+ * operation could have removed the element in question.
  */
 const containerViolations = (put: string, take: string): Row['injections'] => ({
   'element taken a second time': ({ output }) =>
@@ -121,8 +121,8 @@ const rows: readonly Row[] = [
     history: registers(0.05),
     injections: registerViolations,
   },
-  // This history has no crashes, because a crashed write overlaps all later reads, and a safe read that overlaps a
-  // write may return anything.
+  // Every operation in this history returns. A write that never returns would overlap all later reads, and in a safe
+  // register, a read that overlaps a write may return anything.
   { name: 'safe register', checker: safeRegister(), history: registers(0), injections: registerViolations },
   {
     name: 'regular register',
@@ -164,8 +164,8 @@ const rows: readonly Row[] = [
   {
     name: 'kv',
     checker: linearizableWith(models.kv),
-    // This history is short because only the general search can find a violation here, and it may take 10 s for 60
-    // operations.
+    // This history is short because only the checker's general search can find a violation here, and that search may
+    // take 10 s for 60 operations.
     history: (seed) => growingHistory({ ...load(seed), operations: 20 }) as unknown as History,
     injections: {
       stale: ({ key }) => ({
@@ -266,8 +266,8 @@ const rows: readonly Row[] = [
           { f: 'acquire', output: NEW },
           { f: 'acquire', output: NEWER, client: 1 },
         ],
-        // The checker may blame either acquire, because the first one is already wrong if the lock is still held at the
-        // end of the valid history.
+        // The checker may blame either of the two added acquires. If the lock is still held at the end of the valid
+        // history, even the first acquire is illegal.
         either: true,
       }),
       'release before the first acquire': () => ({ before: [{ f: 'release', output: true }] }),
@@ -283,8 +283,8 @@ const rows: readonly Row[] = [
           { f: 'acquire', output: true },
           { f: 'acquire', output: true, client: 1 },
         ],
-        // The checker may blame either acquire, because the first one is already wrong if the lock is still held at the
-        // end of the valid history.
+        // The checker may blame either of the two added acquires. If the lock is still held at the end of the valid
+        // history, even the first acquire is illegal.
         either: true,
       }),
       'release before the first acquire': () => ({ before: [{ f: 'release', output: true }] }),
@@ -295,7 +295,7 @@ const rows: readonly Row[] = [
     checker: listAppend(),
     history: object(objects.listsOfTwenty),
     injections: {
-      // The reader makes the append itself, so that the violation does not depend on real time.
+      // The same client performs the append and the read, so that the violation does not depend on real time.
       lost: () => ({ after: [step(['append', 0, NEW]), step(['r', 0, []])] }),
       'own append lost inside a transaction': () => ({ after: [step(['append', 0, NEW], ['r', 0, []])] }),
       // Element 0 is appended either after this read or not at all.

@@ -20,7 +20,7 @@ afterAll(() => rmSync(scratch, { recursive: true }));
 const project = join(scratch, 'project');
 const packageFolder = join(import.meta.dirname, '..');
 
-/** We leave out npm's environment variables, which would make Node resolve the package to its source files. */
+/** We omit npm's environment variables, which would make Node resolve the package to its source files. */
 const env = { PATH: process.env['PATH'], HOME: scratch, TMPDIR: tmpdir() };
 
 function run(command: string, args: readonly string[], cwd = project): string {
@@ -93,8 +93,8 @@ test('an internal error is not reported as a violation', () => {
 });
 
 /**
- * Converts a terminal transcript into a pattern, in which `…` matches any text, including empty text and multiple
- * lines.
+ * Converts a terminal transcript into a regular expression. In the transcript, `…` matches any string, even one that is
+ * empty or spans several lines.
  */
 function transcript(shown: string): RegExp {
   const escaped = shown.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&');
@@ -108,7 +108,7 @@ test('its types accept the example', () => {
   expect(run(process.execPath, [tsc, ...flags, 'program.ts'])).toBe('');
 });
 
-/** The path of Chromium. It defaults to the path on Debian, and LABRYS_CHROMIUM overrides it. */
+/** The path of the Chromium executable. The default is its location on Debian, and LABRYS_CHROMIUM overrides it. */
 const chromium = process.env['LABRYS_CHROMIUM'] ?? '/usr/bin/chromium';
 const noChromium = existsSync(chromium) ? '' : ' (skipped: no Chromium; LABRYS_CHROMIUM may name one)';
 const TYPES: Readonly<Record<string, string>> = { '.html': 'text/html', '.js': 'text/javascript' };

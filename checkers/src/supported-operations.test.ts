@@ -162,7 +162,7 @@ test.each([
 });
 
 test.each([
-  // The models of registers cannot judge these transactions on lists, but the other models can.
+  // The register models cannot check these transactions on lists, but the other models can.
   [edn('txn', '[[:append 1 3]]', '[[:append 1 3]]') + edn('txn', '[[:r 1 nil]]', '[[:r 1 [3]]]'), 'pass'],
   // The client does not see the element that it appended itself.
   [edn('txn', '[[:append 1 3]]', '[[:append 1 3]]') + edn('txn', '[[:r 1 nil]]', '[[:r 1 []]]'), 'violation'],

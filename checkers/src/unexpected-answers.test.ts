@@ -28,7 +28,7 @@ async function judge(text: string, model?: string): Promise<string> {
   }
 }
 
-/** Unexpected results. None of the histories in `checkerCases` writes or reads values of these shapes. */
+/** Results with unexpected shapes. None of the histories in `checkerCases` writes or reads such values. */
 const SHAPES: readonly unknown[] = [
   'timeout',
   'error',
@@ -38,7 +38,7 @@ const SHAPES: readonly unknown[] = [
   [['row', 1, 2, 3]],
 ];
 
-/** Matches the operations whose result says only whether they succeeded. */
+/** Matches the names of operations that return no data, only success or failure. */
 const WITHOUT_RESULT =
   /^(write|put|append|add|remove|enqueue|push|insert|transfer|ack|nack|cas|acquire|release)$/;
 

@@ -45,11 +45,11 @@ describeProducts(dockerRuntime, (await findTestEnvironment()).unless, [
   // Loro is tested in Docker because its image must include a WebAssembly file.
   ['loro', libraryConformance(loro)],
   ['memcached', memcachedConformance],
-  // These suites come late, so that the PostgreSQL, MariaDB and Redis images that they share with earlier suites are
-  // built only once.
+  // These suites run late, so that they can reuse the PostgreSQL, MariaDB and Redis images that earlier suites have
+  // built.
   ['patroni', (on) => patroniConformance(on, { thorough })],
   ['mariadb-replicas', (on) => replicasConformance(mariadbReplicas, on)],
   ['redis-cluster', (on) => redisClusterConformance(on, { thorough })],
-  // The other lock services use images that the tests of their own products already cover.
+  // We test only this lock service here. The images of the others are already covered by their own products' tests.
   ['locks by unique-index', (on) => locksConformance(on, 'unique-index', { size: 2 })],
 ]);

@@ -74,7 +74,10 @@ const suites: readonly Suite[] = [
   ['locks by etcd', (on) => locksConformance(on, 'etcd'), needs('etcd')],
 ];
 
-/** Few machines have these programs. Where they are missing, the Docker tests run the product's full suite instead. */
+/**
+ * Few machines have these programs installed. If a program is missing, the Docker tests run that product's full suite
+ * instead.
+ */
 const rare: readonly Suite[] = [
   ['consul', (on) => consulConformance(on, { thorough }), needs('consul')],
   ['galera', (on) => galeraConformance(on, { thorough }), needs(PROVIDER)],

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { simulatedTrial } from '../../harness/kit/testing/simulated-trial.ts';
 
-/** For each protocol, we test one seeded bug that its rules detect in nearly every run. */
+/** For each protocol, we test one seeded bug that the protocol's safety rules detect in nearly every run. */
 test.each([
   { protocol: 'basic-paxos', bug: 'own-value' },
   { protocol: 'fast-paxos', bug: 'answer-before-sync' },

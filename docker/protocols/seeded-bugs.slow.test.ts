@@ -10,7 +10,7 @@ const protocols = globSync('*/seeded-bugs.ts', { cwd: import.meta.dirname }).map
 for (const name of protocols.filter((one) => one !== 'raft').toSorted()) {
   const { default: system } = (await import(`./${name}/system.ts`)) as { default: System };
   const { default: catalog } = (await import(`./${name}/seeded-bugs.ts`)) as { default: BugCatalog };
-  // Skip the trial of Basic Paxos without backoff, which only `npm run calibrate` runs.
+  // Skip the test of Basic Paxos without backoff. It runs only as part of `npm run calibrate`.
   const clean = catalog.clean.filter(({ options }) => options?.['backoff'] !== 'none');
   seededBugsConformance(system, { ...catalog, clean });
 }

@@ -22,7 +22,7 @@ describe.skipIf(!unlessInside.here)(`the network agent${unlessInside.reason}`, (
 
   test('probes in two namespaces can listen on the same port', async () => {
     const { agent } = lan.machine;
-    // The kernel picks the ports at random. With this many, some ports will be the same in both namespaces.
+    // The kernel picks the ports at random. With 800 listeners, some port will be picked in both namespaces.
     const names = Array.from({ length: 800 }, (_, i) => (i % 2 === 0 ? 'n1' : 'n2'));
     const ports = await Promise.all(names.map((name) => agent.request('listen', name)));
     const states = await Promise.all(

@@ -50,7 +50,7 @@ describe('outputs', () => {
 });
 
 describe('writes that do not wait for the system', () => {
-  /** Makes 100 calls, and returns the message about the client's mistake, if there is one. */
+  /** Calls `write` up to 100 times. If a mistake in the client is detected, returns the error message. */
   const messageOf = async (
     write: () => Promise<unknown>,
     options?: Partial<ClientMistakesOptions>,

@@ -292,7 +292,7 @@ test('at the end of the phase, active faults are healed, the latest first, befor
   const heals = annotations.filter(({ name }) => name === 'heal').map(({ details }) => details?.['number']);
   expect(heals.toSorted()).toEqual([0, 1, 2]);
   expect(did.filter((line) => /running/.test(line))).toHaveLength(2);
-  // The last kill is healed first, then the cut, then the first kill.
+  // Faults are healed in reverse order: the second kill, then the partition, then the first kill.
   const order = annotations
     .filter(({ name }) => name === 'heal')
     .toSorted((a, b) => Number(a.details?.['since']) - Number(b.details?.['since']))
@@ -825,7 +825,8 @@ const outagesIn = (annotations: readonly Mark[]): readonly Mark[] =>
   annotations.filter(({ name, what }) => name === 'fault' && what.startsWith('outage'));
 
 test('with outages, a node that no longer counts shows when another one is killed', async () => {
-  // Each node is killed on its own at some point, which shows that the other nodes can serve without it.
+  // Each node is killed at some point while no other fault is active, which shows that the other nodes can serve
+  // without it.
   const faults = [0, 1, 2, 3, 4, 5].map((i) => scheduled(i, 'kill', 500 + 1000 * i, 600));
   const misbehaviour = { lockedOutFromMs: 7000 };
   const { annotations } = await driven({ ...sparse, faults, outages: true }, { misbehaviour });
@@ -859,8 +860,8 @@ test('each node of a product is killed although none was before, and a restart o
   expect(violationsIn(annotations)).toEqual([
     'after all faults were healed, the other nodes acknowledged no write for 15 s while n1 was down, but resumed after all nodes had been restarted',
   ]);
-  // If restarting all nodes does not help, there is no violation, because the system may simply depend on the node that
-  // was down.
+  // If restarting all nodes does not restore service, we report no violation, because the system may simply depend on
+  // the node that was down.
   expect(violationsIn((await driven(plan, { misbehaviour: lockedOut })).annotations)).toEqual([]);
   const correct = await driven(plan);
   expect(violationsIn(correct.annotations)).toEqual([]);
@@ -1026,7 +1027,7 @@ test('redirected clients use other nodes, and return', async () => {
     variants: ['first'],
     inject: async ({ clients, time }) => {
       const restore = clients.redirect([{ name: 'n1' }]);
-      // Wait for busy clients, which switch only after their current operation.
+      // Wait for busy clients, which move to another node only after their current operation has finished.
       await time.sleep(500);
       from = time.now();
       await time.sleep(2000);
@@ -1082,7 +1083,7 @@ test('the nodes of a finished scenario are available to the next fault before it
       };
     },
   };
-  // The second fault is due during the first one, and follows it immediately.
+  // The second fault is scheduled to begin while the first is still active, so it starts as soon as the first one ends.
   const { summary } = await driven(
     { faults: [scheduled(0, 'story', 1000, 1000), scheduled(1, 'story', 1500, 1000)] },
     { faults: [story] },
@@ -1165,7 +1166,10 @@ test('a scenario can run clients at full speed', async () => {
 });
 
 describe('sessions', () => {
-  /** Drives a run in which sessions move between nodes. `around` receives each call and a function that performs it. */
+  /**
+   * Performs a run in which sessions move between nodes. `around` wraps every client call: it receives the call, and a
+   * function that performs it.
+   */
   async function withSessions(around: (call: Call, perform: () => Promise<unknown>) => Promise<unknown>) {
     const world = {} as { system: System };
     const binding: ClientBinding = {

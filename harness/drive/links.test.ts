@@ -38,8 +38,8 @@ test('the network’s cuts are the union of all active cuts', async () => {
     async (steps, delays) => {
       const network = slowNetwork(delays);
       const shared = sharedCuts(network);
-      // Our model is a count for each link. A cut increments the counts of its links, and the first call of its undo
-      // function decrements them.
+      // The model keeps a reference count for each link. Blocking a set of links increments their counts, and the first
+      // call of the returned undo function decrements them.
       const count = new Map(links.map((link) => [id(link), 0]));
       const add = (cut: readonly Link[], by: number): void => {
         for (const link of cut) count.set(id(link), (count.get(id(link)) ?? 0) + by);

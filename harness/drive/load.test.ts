@@ -64,9 +64,13 @@ async function twice(f: string, behavior: Behavior, more: Partial<Script> = {}) 
   return { ...played, seen, acknowledged, connections: connections.size };
 }
 
-// The columns after the behavior are the outcome in the history, its time in ms, the outcome that the workload
-// observes, whether the next operation has a new process, the number of clients that were opened, and the number of
-// late responses.
+// Each row gives the operation, a description, and the client's behavior. The remaining columns are the expected
+// results:
+// - the outcome in the history, and its time in ms
+// - the outcome that the workload observes
+// - whether the next operation uses a new process
+// - the number of clients that were opened
+// - the number of late responses
 test.each([
   ['write', 'an answer', answer, 'ok', 1, 'ok', false, 1, 0],
   ['read', 'an answer', answer, 'ok', 1, 'ok', false, 1, 0],

@@ -1,6 +1,6 @@
 /**
- * Tests of membership changes. A bug here would erase the data of a healthy member or leave a member out, and the
- * system under test would get the blame.
+ * Tests of membership changes. A bug in this code could erase the data of a healthy member or fail to add a member
+ * back, and the system under test would be blamed for it.
  */
 import { expect, test } from 'vitest';
 import type { Node } from '../runtime.ts';

@@ -1,5 +1,5 @@
 /**
- * Tests of which node exits count as crashes, and of what the monitor knows about leaders. Both affect whether a run
+ * These tests check which node exits count as crashes, and how the monitor tracks leaders. Both affect whether a run
  * can pass.
  */
 import { expect, test } from 'vitest';
@@ -140,7 +140,10 @@ test.each([
   expect(isTold).toBe(isOver);
 });
 
-/** Returns the monitor's conclusions after each group of nodes in `periods` has held the leadership for one second. */
+/**
+ * Simulates a series of leadership changes, and returns what the monitor concluded. Each element of `periods` lists the
+ * nodes that are leaders for one second.
+ */
 async function afterLeaders(how: 'polled' | 'reported', periods: readonly (readonly string[])[]) {
   let leading = periods[0] ?? [];
   let report: Parameters<NonNullable<Cluster['watchRoles']>>[0] | undefined;

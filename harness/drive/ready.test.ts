@@ -181,7 +181,7 @@ test.each([
     const time = virtualTime();
     const system = {
       compose: { file: 'compose.yml' },
-      // A replica may listen on a different port from the one that the system declares.
+      // A replica of a Compose service may listen on a different port from the one that the system declares.
       ports: { client: 7999 },
       ready: () => (time.now() < 14e9 ? Promise.reject(new Error('gave up')) : Promise.resolve()),
     } as unknown as System;

@@ -1,6 +1,6 @@
 /**
- * Tests of when a cluster that acknowledges no writes is reported as a violation. `drive.test.ts` tests this check in
- * complete runs.
+ * These tests check under which conditions a violation is reported for a cluster that acknowledges no writes.
+ * `drive.test.ts` tests the same logic in complete runs.
  */
 import { expect, test } from 'vitest';
 import type { Node } from '../runtime.ts';
@@ -33,8 +33,8 @@ interface Given {
 }
 
 /**
- * Runs the recovery check. By default it begins at second 10, after faults that were healed at seconds 2 and 9, with a
- * successful write in between.
+ * Runs the recovery check. By default, the check begins at second 10, faults were healed at seconds 2 and 9, and a
+ * write succeeded between those two faults.
  */
 async function checked(given: Given) {
   const { writes = [[3]], healedAt = [2, 9], serves = () => false, runtime = 'local', outages } = given;
@@ -149,7 +149,10 @@ test.each<readonly [string, Given, string]>([
   expect(await checked({ outages: true, serves: () => true, ...given })).toEqual({ found: '', killed });
 });
 
-/** Simulates a cluster that cannot serve without n2 until the check has made more than `kills` kills. */
+/**
+ * Simulates a cluster that cannot serve requests while n2 is down. It stops depending on n2 once the recovery check has
+ * killed nodes more than `kills` times.
+ */
 const needsN2 =
   (kills: number): Given['serves'] =>
   ({ down, killed }) =>

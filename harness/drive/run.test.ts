@@ -1,6 +1,6 @@
 /**
- * Tests of how a run handles crashes, and of which disturbances it may cause itself. A bug in either could report a
- * violation in a correct system.
+ * These tests check how a run handles crashes, and which disruptions the run itself is allowed to cause. A bug in
+ * either area could make Labrys report a violation in a correct system.
  */
 import { expect, test } from 'vitest';
 import type { Fault } from '../fault.ts';

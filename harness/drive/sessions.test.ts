@@ -90,8 +90,9 @@ describe('a client that drops the token during a call', () => {
   });
 
   /**
-   * Returns the verdict for a primary whose replicas are 20 writes behind. The replicas reject a token that is ahead of
-   * them, and the client then retries without a token.
+   * Checks the causal consistency of a store whose replicas are 20 writes behind the primary. The replicas reject a
+   * session token that is ahead of them, and the client then retries without a token. `saysSo` determines whether the
+   * client reports that it has dropped the token.
    */
   async function isCausal(saysSo: boolean): Promise<unknown> {
     const log: [key: unknown, value: unknown][] = [];
@@ -197,7 +198,8 @@ describe('under load', () => {
       prepare: ({ suspects }) => suspects.marked('fault', '', { nodes: ['n3'], details: { cuts: [] } }),
     });
     const moves = operations.slice(1).filter((_, i) => operations[i]?.node !== 'n3');
-    // We expect three in four moves to go to n3, the suspect node. If nodes were chosen uniformly, only half would.
+    // The fault has made n3 a suspect node, so we expect three in four moves to go there. If nodes were chosen
+    // uniformly, only half would.
     expect(moves.filter(({ node }) => node === 'n3').length / moves.length).toBeGreaterThan(0.625);
   });
 

@@ -17,7 +17,7 @@ import { drive } from './drive.ts';
 import { traitsOf } from '../traits.ts';
 
 const raft = await loadSystem('raft');
-/** These tests perform a complete run, except for the check, with the real workload, faults and protocol. */
+/** These tests perform a complete run with the real workload, faults and protocol, but do not check its history. */
 const folder = mkdtempSync(join(tmpdir(), 'labrys-simulated-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 

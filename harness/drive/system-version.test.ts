@@ -3,7 +3,10 @@ import { realTime } from '../support/time-real.ts';
 import type { DriveRequest } from './request.ts';
 import { systemVersion } from './system-version.ts';
 
-/** Queries the version of a system whose versions Labrys installs, and whose node reports the version `reported`. */
+/**
+ * Calls `systemVersion` for a system that Labrys installs in the version `wanted`, and whose node reports the version
+ * `reported`.
+ */
 const versionOf = (wanted: string, reported: string | undefined): Promise<string | undefined> =>
   systemVersion({
     system: {

@@ -5,8 +5,8 @@ import type { Invocation, OperationGenerator } from '../workload.ts';
 import { msOf, never, play, type ScriptContext } from './testing/scripted-load.ts';
 
 /**
- * Returns a generator that invokes each planned operation on n1 at its time, in milliseconds. Apart from those, it
- * produces only the reads that the driver asks for.
+ * Returns a generator that invokes each planned operation on n1 at the given time in milliseconds. Its only other
+ * operations are the reads that the driver requests.
  */
 function atFirstNode(...planned: [ms: number, Invocation<Operations>][]): OperationGenerator<Operations> {
   return {
@@ -24,7 +24,7 @@ const placesOf = (operations: readonly Operation[]) => operations.map(({ key, no
 const cutOff = ({ suspects }: ScriptContext, node: string): void =>
   void suspects.marked('fault', '', { nodes: [node], details: { cuts: [] } });
 
-/** Makes writes of 0 end in an error and writes of −1 get rejected. All other operations succeed. */
+/** Throws a generic error for a write of 0, and rejects a write of −1 as not applied. All other operations succeed. */
 function failByValue(_: string, { value }: { readonly value: unknown }): void {
   if (value === 0) throw new Error('reset');
   if (value === -1) throw new NotApplied('refused');

@@ -12,8 +12,8 @@ const [readX, readY] = [call('read', 'x'), call('read', 'y')];
 const writes = [call('write', 'x', 1), call('write', 'y', 2)];
 
 /**
- * Returns the unread keys after the given main and final phases. The clients of n3 get their responses from other
- * nodes.
+ * Replays the operations of a main phase and a final phase, and returns the tracker of unread keys. The clients of n3
+ * receive their responses from other nodes.
  */
 function after(main: readonly Call[], final: readonly Final[]): UnreadKeys {
   const keys = new UnreadKeys(['read', 'poll'], (node) => node !== 'n3');

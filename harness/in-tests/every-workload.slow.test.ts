@@ -91,7 +91,7 @@ test('the workload of the guide runs without being named, and a violation shrink
     }),
     { seed: 1 },
   );
-  // The counterexample needs no read, because the final phase performs one.
+  // The shrunk counterexample needs no read of its own, because the final phase reads the counter anyway.
   expect(counterexample?.[0].operations).toMatchObject([{ f: 'add' }]);
   expect((errorInstance as Error).message).toMatch(/Client \d+ read c0/);
 });

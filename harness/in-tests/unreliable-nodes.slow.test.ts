@@ -6,8 +6,8 @@ import { simulatedTrial } from '../kit/testing/simulated-trial.ts';
 const system = fileURLToPath(new URL('testing/unreliable.ts', import.meta.url));
 
 /**
- * Maps workloads to the seeded bugs that they cannot detect, because none of their results depends on the data that
- * those bugs lose. The tests pass, but the verdict must say what was not tested.
+ * Maps each workload to the seeded bugs that it cannot detect. These bugs lose data, but none of the workload's results
+ * depend on that data. The tests pass, but the verdict must state what was not tested.
  */
 const NEEDS_NO_DATA: Readonly<Record<string, readonly string[]>> = {
   echo: ['never-replicates', 'forgets'],

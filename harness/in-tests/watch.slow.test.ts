@@ -16,7 +16,8 @@ test.each([
   async (events, bug) => {
     const { result, verdicts } = await run(events, bug);
     expect(result.verdict, result.sentence).toBe('pass');
-    // There are many watchers, because each watcher that lost its position in a compaction started over as a new one.
+    // The checker counts many watchers, because a watcher restarts as a new one whenever compaction discards the log
+    // position that it had reached.
     expect(verdicts[0]?.facts['watchers']).toBeGreaterThan(15);
   },
 );

@@ -13,7 +13,7 @@ const operation = (at: number, f: string, value: unknown): readonly HistoryEvent
   ];
 };
 
-/** Returns the violation, if any, that the checkers find in the first events of a history. */
+/** Runs the checkers on the given prefix of a history, and returns the violation that they find, if any. */
 function violationIn(checkers: unknown, events: readonly HistoryEvent[]): Promise<string | undefined> {
   const workload = { name: 'test', checkers: () => checkers } as unknown as AnyWorkload;
   const budget = { deadline: Infinity, memoryBytes: 2 ** 28 };

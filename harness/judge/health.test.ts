@@ -7,7 +7,10 @@ import { knownAnnotation } from '../record/annotations.ts';
 
 type Event = Omit<HistoryEvent, 'index'> | Omit<Mark, 'index'>;
 
-/** The next process number. `operation` gives every operation its own process, and takes its times in seconds. */
+/**
+ * The next unused process id. The function `operation` below gives every operation its own process. Its times are in
+ * seconds.
+ */
 let processes = 0;
 function operation(
   node: string,
@@ -83,10 +86,11 @@ test('writes that began and ended while their node was certainly isolated are co
     ...operation('n1', 11, 12),
     ...operation('n1', 12, 13),
     ...operation('n2', 11, 12),
-    // These do not count: one was invoked before the cut was confirmed, and the other returned after healing had begun.
+    // These writes do not count as acknowledged during the isolation. One was invoked before the partition was
+    // confirmed, and the other returned after healing had begun.
     ...operation('n1', 10.05, 12),
     ...operation('n1', 19, 19.95),
-    // These do not count, because none of them is an acknowledged change.
+    // These operations do not count, because none of them is an acknowledged write.
     ...operation('n1', 11, 12, { f: 'read' }),
     ...operation('n1', 11, 12, { type: 'info' }),
     ...operation('n1', 11, 12, { f: 'txn', value: [['r', 'x', null]] }),
@@ -121,7 +125,7 @@ test('silence is the time without an acknowledged write in which a majority was 
   expect(health([...around, ...refusals(5, 25), ...twoAreDown]).silence?.healthy).toBe(9);
   const scenario = fault('shifting-leaders', ['n1'], 8, 20, { finished: true });
   expect(health([...around, ...refusals(5, 25), ...scenario]).silence?.healthy).toBe(9);
-  // This does not count as silence, because the only client is connected to the dead node.
+  // These failures do not show that the cluster is unavailable, because the only client is connected to the dead node.
   expect(health([...around, ...refusals(8, 20, ['n1']), ...oneIsDown]).silence).toBeUndefined();
 });
 
@@ -159,11 +163,12 @@ test('throughput is compared before the first fault and after the last', () => {
   const events = [...load(0, 10, 20), ...isolated, ...load(21, 30, 2)];
   expect(health(events).throughput).toEqual({ before: 20, after: 2 });
   expect(health(events, { seconds: 21.5 }).throughput).toBeUndefined();
-  // Here the load ended together with the fault, and the rest of the phase was spent waiting for a response.
+  // Here the clients stopped invoking operations when the fault ended, and spent the rest of the phase waiting for a
+  // response.
   const blocked = [...load(0, 10, 20), ...isolated, ...operation('n1', 19.9, 29, { type: 'info' })];
   expect(health(blocked).throughput).toEqual({ before: 20, after: 0 });
   expect(health(blocked, { loadSeconds: 20 }).throughput).toBeUndefined();
-  // Throughput is not compared after an abandoned scenario, because that scenario may still have blocked links.
+  // Throughput is not compared after an abandoned scenario, because the scenario may have left some links blocked.
   const reason = 'the fault injection period had ended';
   const givenUp: Event = {
     type: 'mark',

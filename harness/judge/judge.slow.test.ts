@@ -41,7 +41,7 @@ const faults: Plan['faults'] = [{ number: 0, fault: 'partition', variant: 'one',
 
 /**
  * Generates a linearizable history of registers. With `stale`, every fiftieth read returns an earlier value instead.
- * `values` is filled with the values of each key.
+ * The function also records the values of each key in `values`.
  */
 function load(stale = false, values = new Map<Key | undefined, unknown[]>()): UnnumberedEvent[] {
   let reads = 0;
@@ -328,7 +328,7 @@ test('many unknown outcomes without a fault leave the verdict undecided, with th
     ),
     sentence: expect.stringContaining(' The most common error was “no answer in 100000 ms”.'),
   });
-  // The same outcomes are acceptable if a fault was active at the time.
+  // The same timeouts are acceptable if a fault was active at the time.
   const during = withFault(sorted([...few, ...timeouts]), { from: 0, to: 3e12, evidence: confirmed });
   expect((await judged(during, { faults })).verdict).toBe('pass');
 });
@@ -356,8 +356,8 @@ test('unanswered additions that can hide the loss of more than 5 % leave the ver
     verdict: 'undecided',
     reason: 'up to 10 of 100 acknowledged increments could have been lost without being noticed',
   });
-  // These reads show that all or half of the additions with unknown outcomes were applied, which leaves little room for
-  // an unnoticed loss.
+  // A read of 110 or 105 shows that all or half of the ten additions with unknown outcomes were applied, which leaves
+  // little room for an unnoticed loss.
   expect((await judgedWith(110)).verdict).toBe('pass');
   expect((await judgedWith(105)).verdict).toBe('pass');
 });
@@ -408,7 +408,7 @@ test('a key that no operation could use in the end leaves the verdict undecided'
   expect((await judged(unconnected)).reason).toBe('no operation succeeded after all faults were healed');
   const cache = { requires: { ...plan.requires, mayForget: true } };
   expect((await judged(final('fail'), cache)).verdict).toBe('pass');
-  // Each key is tried three times, as the workload `register` does on three nodes.
+  // Each key is read three times, which matches what the workload `register` does on a three-node cluster.
   const thrice = ['new1', 'new2'].flatMap((key) => tries(key, 'fail').slice(0, 6));
   const silence = thrice.map((event, i) => ({ ...event, time: end + i }));
   expect(

@@ -17,8 +17,8 @@ interface Case extends JudgeOptions {
 }
 
 /**
- * Judges a tiny run. If `checkers` is omitted, the plan does not have that option, like a plan that was written before
- * the option existed.
+ * Judges a tiny run. If `checkers` is omitted, the workload's options in the plan are empty, as they would be in a plan
+ * from before that option was added.
  */
 function judged(checkers?: readonly string[], { operations = [{ at: 1 }], workload, ...options }: Case = {}) {
   return judge(

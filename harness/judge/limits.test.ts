@@ -6,8 +6,8 @@ import { emptyStatistics, type HistoryStatistics } from './statistics.ts';
 import { plan } from './testing/run.ts';
 
 /**
- * For each limit: its default value, whether a client program can be the cause of exceeding it, and a function that
- * builds measurements with a given value.
+ * Each row gives the name of a limit, its default value, whether a client program can cause the limit to be exceeded,
+ * and a function that builds health measurements for a given value.
  */
 const MEASURES: readonly (readonly [keyof Limits, number, boolean, (value: number) => Health])[] = [
   ['isolatedWrites', 3, false, (writes) => ({ isolated: { node: 'n1', writes } })],

@@ -26,9 +26,9 @@ interface Step {
 }
 
 /**
- * Builds a history in four parts: the given steps on the register x, a write of 1 to the register y, a read of y that
- * returns the parameter `y`, and a final phase. `finalReads` gives the node and the result of each read of x in that
- * phase.
+ * Builds a history in four parts: the given steps on the register x, a write of 1 to the register y, a read of y, and a
+ * final phase. The parameter `y` is the result of the read of y. `finalReads` gives the node and the result of each
+ * read of x in the final phase.
  */
 function recorded(
   steps: readonly Step[],

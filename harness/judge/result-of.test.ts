@@ -18,7 +18,9 @@ import {
 } from './testing/small-run.ts';
 
 interface Case extends SmallRun {
-  /** Operations to add to `operations`, which by default are just enough for a pass. */
+  /**
+   * Additional operations to append to `operations`. By default, `operations` has just enough operations for a pass.
+   */
   readonly more?: readonly SmallOperation[];
   readonly plan?: Partial<Plan>;
   readonly requires?: Partial<Plan['requires']>;
@@ -53,7 +55,7 @@ function judged(given: Case) {
   });
 }
 
-/** Returns the verdict, followed by the names of the evidence requirements that were not met. */
+/** Returns the run's verdict, followed by the names of any requirements for a pass that the run did not meet. */
 function verdictOf(given: Case): string {
   const { verdict, evidence } = judged(given);
   return [verdict, ...evidence.filter(({ enough }) => !enough).map(({ what }) => what)].join(': ');

@@ -126,7 +126,7 @@ test('an event that cannot be evaluated counts as missing, with the reason', () 
 
 type Details = NonNullable<SmallRun['faults']>[number]['details'];
 const UNPROBED = { outcome: 'indeterminate', reason: 'not probed' } as const;
-/** Builds a fault whose injection lasts from second 1 to second 2, and which is healed at second 5. */
+/** Builds a fault that is injected between seconds 1 and 2, and healed at second 5. */
 const hit = (details: Details) => ({ from: 2, to: 5, details: { since: 1e9, ...details } });
 
 test.each<readonly [string, NonNullable<SmallRun['faults']>[number], number | undefined]>([

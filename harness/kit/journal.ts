@@ -16,8 +16,8 @@ export interface JournalStorage {
   /** Stores a record. Records are never modified, so in-memory storage can keep them without copying. */
   write(record: JournalRecord): void;
   /**
-   * Makes all written records durable. If the storage has grown large, it may replace them with the single record that
-   * `snapshot()` returns.
+   * Makes all written records durable. If the journal has grown large, this method may compact it: it calls
+   * `snapshot()`, which serializes the entire disk as one record, and stores that record in place of all the others.
    */
   sync(snapshot: () => string): Promise<void>;
 }

@@ -11,7 +11,7 @@ const pairs = fc.dictionary(name, word, { minKeys: 1, noNullPrototype: true });
 const numbers = fc.uniqueArray(fc.nat(30)).map((all) => all.toSorted((a, b) => a - b));
 const on = fc.constant(true);
 
-/** For each option that affects the test, a generator of values that differ from the default. */
+/** Maps each option that affects the test to a generator of non-default values. */
 const tested = {
   workload: word,
   nemesis: word,

@@ -25,8 +25,8 @@ test('a simulated swarm divides its time among tests of about 15 s, each with a 
       const seeds = [...tests, ...divideSwarm({ ...options, seed: seed + 1 })].map((one) => one.seed);
       expect(new Set(seeds).size).toBe(2 * tests.length);
       expect(tests.some(({ outages }) => outages)).toBe(true);
-      // Dividing one of the resulting tests must change nothing, because a test is divided again when it is rerun to
-      // record its results.
+      // Applying `divideSwarm` to one of the resulting tests must change nothing, because that happens when the test is
+      // rerun to record its results.
       for (const one of tests.slice(0, 12)) expect(divideSwarm(one)).toEqual([one]);
     }),
   );

@@ -1,4 +1,7 @@
-/** Tests of how a system, a workload and the options determine the fields of a plan that affect the verdict. */
+/**
+ * These tests cover the fields of a plan that affect the verdict, and how they are derived from the system, the
+ * workload and the options.
+ */
 import { expect, test } from 'vitest';
 import kill from '../../nemesis/kill.ts';
 import type { Fault } from '../fault.ts';

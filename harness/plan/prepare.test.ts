@@ -119,8 +119,8 @@ test('the swarm of an application has short faults on one service or link at a t
     }
     const again = parseTest(argumentsOf(plan.reproduce).slice(3)).options;
     expect((await prepare(system, again, { checkMachine: false })).plan.faults).toEqual(plan.faults);
-    // A fault that `onlyFaults` selects must be unchanged. In particular, it must keep its `turn` field, which
-    // determines the link or service that it targets.
+    // Selecting a fault with `onlyFaults` must not change the fault. In particular, it must keep its `turn` field,
+    // which determines the link or service that it targets.
     const { plan: shrunk } = await prepare(system, { ...again, onlyFaults: [4] }, { checkMachine: false });
     expect(shrunk.faults).toEqual([plan.faults[4]]);
     expect(

@@ -39,7 +39,7 @@ test.each([
 });
 
 /**
- * A client program that returns the key of each request as the value of its response. The included workload `counter`
+ * A client program that echoes the key of each request as the value of its response. The built-in workload `counter`
  * would reject such a value. For the key `none`, the program omits the value.
  */
 const ECHO = `require('readline').createInterface(process.stdin).on('line', (line) => {

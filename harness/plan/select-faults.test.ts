@@ -1,6 +1,6 @@
 /**
- * A fault that a system does not claim to tolerate would cause false violations, so `all` and `swarm` must leave it
- * out.
+ * If a system does not claim to tolerate a fault, injecting it would cause false positives, so `all` and `swarm` must
+ * omit it.
  */
 import { expect, test } from 'vitest';
 import { isScenario } from '../fault.ts';

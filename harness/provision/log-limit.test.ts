@@ -29,7 +29,8 @@ test('a log keeps its beginning and its end, counts the rest, and its lines keep
       expect(kept.length).toBeLessThanOrEqual(500);
       const [, head = '', missing = '', tail = ''] =
         /^([^]+)\[labrys: ([\d,]+) of .*\]\n([^]+)$/.exec(kept) ?? [];
-      // A line that does not fit in the retained beginning of the log is cut short, and a line break is added.
+      // Only the beginning and the end of the log are retained. If the beginning ends in the middle of a line, a line
+      // break is added, which we remove here.
       const beginning = head.replace(/(?<=^.{100})\n$/, '');
       expect([all.startsWith(beginning), all.endsWith(tail)]).toEqual([true, true]);
       expect(beginning.length + Number(missing.replaceAll(',', '')) + tail.length).toBe(all.length);

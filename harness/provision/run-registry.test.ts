@@ -17,7 +17,7 @@ import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { kubernetesMaintenance } from './kubernetes/maintenance.ts';
 import { localLeftovers, registerRun } from './run-registry.ts';
 
-/** A temporary directory that every user can write to, like the system's own. */
+/** A temporary directory that every user can write to, like /tmp. */
 let shared: string;
 beforeEach(() => {
   shared = realpathSync(mkdtempSync(join(tmpdir(), 'labrys-registry-')));
@@ -89,8 +89,9 @@ test('registrations that another user may have written are ignored', async () =>
 
 test.runIf(process.getuid?.() === 0)('root ignores what other users registered', async () => {
   const folder = join(shared, 'labrys-local-nobody');
-  // As the user `nobody`, we set two traps: a run directory whose `claim.json` lists a directory that root owns, and a
-  // symbolic link to that directory, in which `nobody` has also placed a `claim.json`.
+  // As the user `nobody`, we set two traps for the cleanup. The first is a run directory whose `claim.json` lists a
+  // directory that root owns. The second is a symbolic link to root's directory, in which `nobody` has also placed a
+  // `claim.json`.
   const writable = join(shared, 'writable');
   mkdirSync(writable);
   chmodSync(writable, 0o777);

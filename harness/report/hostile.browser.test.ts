@@ -114,7 +114,8 @@ describe.skipIf(noChromium)(`hostile and very long values${unlessChromium}`, () 
     page.on('console', (message) => consoleOutput.push(message.text()));
     page.on('pageerror', (error) => consoleOutput.push(String(error)));
     page.on('dialog', (dialog) => consoleOutput.push(`a dialog: ${dialog.message()}`));
-    // We turn off following, because a page that follows a run in progress would reload in the middle of a test.
+    // We uncheck the box that makes the page follow a run in progress, because the page would otherwise reload in the
+    // middle of a test.
     await page.addInitScript(
       `addEventListener('DOMContentLoaded', () => document.querySelector('.follow :checked')?.click())`,
     );

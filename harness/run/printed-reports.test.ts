@@ -11,12 +11,13 @@ import { checkLogs } from './check-logs.ts';
 import type { PreparedTest } from '../plan/prepare.ts';
 import { annotationsNamed } from '../record/annotations.ts';
 
-/** A step in which a node either prints some text or is replaced. Each step takes 1 ms. */
+/** A step in which a node either prints a string or is replaced. Each step takes 1 ms. */
 type Step = readonly [node: string, text: string, stream?: Printed['stream']];
 const REPLACED = 'replaced';
 
 /**
- * Checks the printed reports. Returns the explanations of any violations, the reason for an unknown result, or true.
+ * Checks the reports that the nodes print in the given steps. Returns the explanations of any violations, the reason if
+ * the verdict is unknown, or true if the check passes.
  */
 async function check(steps: readonly Step[], printedReports: System['printedReports'] = 'json') {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'labrys-printed-'));

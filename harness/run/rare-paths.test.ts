@@ -13,8 +13,8 @@ import type { System } from '../system.ts';
 import { checkLogs } from './check-logs.ts';
 
 /**
- * Judges a run in which n1 printed the given lines. The first line was printed before the load, and the others during
- * it.
+ * Judges a run in which n1 printed the given lines. The first line was printed before the workload started, and the
+ * others while it was running.
  */
 async function judged(rarePaths: System['rarePaths'], ...lines: string[]) {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'labrys-rare-'));

@@ -13,8 +13,8 @@ import { runTest } from './run-test.ts';
 import { searchSwarm } from './search.ts';
 
 /**
- * Strips the parts of a result that may differ: the names of its files, the durations of the checks, and the message
- * count, which only a run in a directory has.
+ * Strips the parts of a result that may differ between equivalent runs: the file names, the durations of the checks,
+ * and the message count. Messages are counted only in runs that write to a directory.
  */
 function comparable(result: Result): unknown {
   const { run: _, recheck: __, files: ___, metrics, ...rest } = result;
@@ -49,8 +49,8 @@ function withFailingFinalReads(prepared: PreparedTest): PreparedTest {
 }
 
 /**
- * Runs a test in memory and in a directory, and then checks that directory again. Asserts that all three results are
- * the same.
+ * Runs a test once in memory and once with a run directory, and then rechecks the run in that directory. Asserts that
+ * all three results are the same.
  */
 async function sameEverywhere(prepared: () => Promise<PreparedTest>): Promise<Result> {
   using results = scratch();

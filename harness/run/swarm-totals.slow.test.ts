@@ -15,8 +15,8 @@ test('a swarm that passes reports the totals of its tests, and the faults that n
   const { result, plan } = await testSystem({ system: 'raft', options }, { print() {} });
 
   const operations = tests.reduce((sum, { history }) => sum + history.length, 0);
-  // The first test belongs to the tour, which tries every kind of fault. The second runs a scenario, and the totals
-  // count each of its `kill` steps as a `kill` fault.
+  // The swarm's first test is part of the tour, a series of tests that together try every kind of fault. The second
+  // test runs a scenario, and the totals count each of its `kill` steps as a `kill` fault.
   const [tour, scenario] = tests as [Run, Run];
   const steps = scenario.annotations.filter(({ name, what }) => name === 'step' && what.startsWith('kill '));
   const plain = injectedFaults(recordedFaults(tour.annotations)).filter(({ name }) => name === 'kill');
@@ -28,8 +28,8 @@ test('a swarm that passes reports the totals of its tests, and the faults that n
   expect(result.sentence).toMatch(new RegExp(`${kills} × kill.*Never injected: .*${never}`));
 }, 300_000);
 
-// It is enough to compare the results of single tests here. The tests of `inOrder` show that nothing else about a swarm
-// depends on which process runs a test.
+// It is enough to compare the results of individual tests here. The unit tests of `inOrder` show that the rest of a
+// swarm's result does not depend on which process runs each test.
 test('the tests of a swarm have the same results in a helper, which is given several at once', async () => {
   const tests = [1, 2, 3].map((seed) => ({
     system: 'raft',

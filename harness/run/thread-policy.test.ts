@@ -10,8 +10,10 @@ const situations = {
 const REPEAT = 'repeat in new threads';
 
 // Each row gives a test's outcome, whether it ran in reused or new threads, and the expected decision in three
-// situations: for an ordinary test, for a test that was sampled for comparison, and for an ordinary test after the same
-// outcome has already been confirmed once.
+// situations:
+// - The test is an ordinary test.
+// - The test was sampled in order to compare reused threads with new ones.
+// - The test is an ordinary test, and the same outcome has already been confirmed once.
 test.each<[Attempt['outcome'], threads: 'reused' | 'new', Decision, Decision, Decision]>([
   ['harmless', 'reused', 'accept', 'compare', 'accept'],
   ['harmless', 'new', 'accept', 'compare', 'accept'],

@@ -12,7 +12,7 @@ function delaysOf(isAllowed: boolean): Delays {
   return delays;
 }
 
-/** Advances the clock in steps of `ms` for 1,000 s, and yields each time. */
+/** Advances the clock in steps of `ms` for 1,000 s, and yields the current time after each step. */
 function* every(ms: number): Generator<number> {
   for (clock.now = ms; clock.now <= 1_000_000; clock.now += ms) yield clock.now;
 }

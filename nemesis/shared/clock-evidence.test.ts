@@ -13,9 +13,9 @@ const ahead = (process: string, offsetMs: number): ClockReading => {
 };
 
 /**
- * Returns whether a jump of a node's clock is confirmed, as the outcome of its probe. The node runs a server and a
- * newly started process. `offsetsMs` gives the new process's clock offset at each successive reading, and `serverMs` is
- * how far the server's clock was ahead before the jump.
+ * Probes a jump of a node's clock, and returns the outcome, such as `confirmed`. The node runs a server and a newly
+ * started process. `offsetsMs` gives the new process's clock offset at each successive reading, and `serverMs` is how
+ * far the server's clock was ahead before the jump.
  */
 async function outcomeFor(offsetsMs: readonly number[], serverMs = 0): Promise<string> {
   let look = 0;

@@ -20,7 +20,7 @@ test('a link that is blocked for a moment, as by another fault, is measured agai
     ...context.network,
     measure: async (link, train) => {
       const result = await context.network.measure!(link, train);
-      // The first three measurements are made before the injection, and the next three after it.
+      // The first three measurements are made before the fault is injected, and the next three afterwards.
       return ++measurements > 3 && measurements <= 6 ? { ...result, arrived: 0, corrupted: 0 } : result;
     },
   };

@@ -47,7 +47,8 @@ for (const fault of [zombieLeader, shiftingMajorities, shiftingMembers, formerMe
   faultConformance(fault, async () => memoryTestbed(5), { capabilities });
 
 /**
- * Runs a scenario on three in-memory nodes. Returns its evidence, its notes, and any effects that remain afterwards.
+ * Runs a scenario on three in-memory nodes. The result includes the evidence that the scenario took effect, the notes
+ * that it recorded, and any effects that it left behind.
  */
 async function runScenario(
   run: Scenario['run'],

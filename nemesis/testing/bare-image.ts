@@ -7,8 +7,8 @@ import { testbedOn } from './runtime-testbed.ts';
 import type { Testbed } from './testbed.ts';
 
 /**
- * The C program of a bare node. It reads the time once a second, so that the clock faults have a process whose clocks
- * they can read. It also uses more memory than the agent, so that the OOM killer selects it.
+ * The C program that runs in an otherwise empty container image. It reads the time once a second, so that the clock
+ * faults can measure its clocks. It also uses more memory than the agent, so that the OOM killer selects this program.
  */
 const program = `
 #include <string.h>

@@ -14,8 +14,8 @@ import { wrongClocks } from './wrong-clocks.ts';
 
 /**
  * Defines tests of the contract that a fault must satisfy on every runtime. A probe must confirm that the fault took
- * effect. Healing must undo all of its effects, even if nodes have died in the meantime, and must not undo the effects
- * of other faults. Use five nodes if nodes are cheap, and three otherwise.
+ * effect. Healing must undo all of the fault's effects, even if nodes have died in the meantime, and must not undo the
+ * effects of other faults. `open` should start five nodes if nodes are cheap to start, and three otherwise.
  */
 export function faultConformance(
   fault: Fault,
@@ -35,8 +35,8 @@ export function faultConformance(
      */
     readonly variants?: readonly string[];
     /**
-     * Whether to test only that the fault takes effect and heals. This is enough for a fault that differs from a fully
-     * tested fault only in its effect and its probe.
+     * Whether to test only that the fault takes effect and heals. This is enough if a similar fault is fully tested,
+     * and the two differ only in their effect and in how they probe for it.
      */
     readonly brief?: boolean;
   },

@@ -4,7 +4,7 @@ import { sharedCuts, sharedShaping } from '../../harness/drive/links.ts';
 import { seeded } from '../../harness/random.ts';
 import type { Testbed } from './testbed.ts';
 
-/** The tests of faults have no clients, so the controls for clients do nothing. */
+/** The fault tests run without clients, so the functions that control clients do nothing. */
 const undo = (): void => {};
 const noClients: ClientControl = {
   pause: () => undo,
@@ -23,8 +23,8 @@ export interface FaultContextOptions {
 }
 
 /**
- * Creates the contexts for all injections on one testbed. As in a real run, the cuts and the link shaping of concurrent
- * injections are combined.
+ * Creates the contexts for all fault injections on one testbed. As in a real run, if several injections block or shape
+ * links at the same time, their effects are combined.
  */
 export function faultContexts(testbed: Testbed): {
   readonly context: (seed: number, options?: FaultContextOptions) => FaultContext;
@@ -58,7 +58,7 @@ export function faultContexts(testbed: Testbed): {
         },
       },
       scenario: {
-        // The wait for an event always times out, because there are no clients and no messages.
+        // Waiting for an event always times out, because these tests have no clients and no messages.
         next: (_, ms) => time.sleep(ms).then(() => undefined),
         acknowledgedWrites: () => Math.floor(time.now() / 1e6),
         hasElections: false,

@@ -1,8 +1,9 @@
 import type { Node } from '../../harness/runtime.ts';
 
 /**
- * How often each disk operation is probed. One probe is not enough, because some faults cause only occasional errors,
- * and because a busy machine delays some operations, whereas a slow disk delays all of them.
+ * How many times each disk operation is probed. One probe is not enough, for two reasons. Some faults cause only
+ * occasional errors. Also, a single slow operation may be due to a busy machine, whereas a slow disk delays every
+ * operation.
  */
 const ATTEMPTS = 10;
 

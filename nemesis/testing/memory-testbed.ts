@@ -113,7 +113,7 @@ export function memoryTestbed(size: number, defects: Defects = {}): MemoryTestbe
       compact: { atLeader: false, run: async (at) => `${at.name} has compacted its log` },
       'transfer-leadership': { atLeader: true, run: async (at) => `${at.name} is no longer the leader` },
     },
-    // The node behaves as if it reached the failpoint as soon as it is armed.
+    // As soon as a failpoint is armed, the node behaves as if it had reached it.
     armFailpoint: async (node, failpoint) => {
       if (failpoint !== '') await node.kill();
     },
@@ -257,7 +257,7 @@ function memoryDisk(time: Time, ignoresFaults: boolean): NodeDisk {
       await time.sleep(delayMs);
       return { ms: delayMs + 0.1, ...(error && random.fraction() < share ? { error } : {}) };
     },
-    // We pretend that the node uses its disk constantly, so any active fault is hit.
+    // We pretend that the node uses its disk constantly, so it runs into every active disk fault.
     faultHits: async (operation) => Object.keys(faults.get(operation) ?? {}).length,
     files: async () => [{ path: 'log', size: 1000 }],
     damage: async (path, how) => {

@@ -29,7 +29,8 @@ import stutter from '../stutter.ts';
 import throttle from '../throttle.ts';
 
 /**
- * The faults and variants that we test on real nodes. It is only a selection, because each variant takes seconds there.
+ * The faults and variants that we test on real nodes. We test only a selection, because each variant takes seconds on
+ * real nodes.
  */
 export const realNodeFaults: readonly FaultSelection[] = [
   { fault: partition },

@@ -1,8 +1,8 @@
 import type { Node } from '../../harness/runtime.ts';
 
 /**
- * The spare resources that a healthy process must have. These amounts are more than a test node needs, but less than
- * any machine allows.
+ * The spare resources that a healthy process must have. These amounts are more than a test node needs, but below the
+ * normal limits of any machine.
  */
 const MIN_HEADROOM = { files: 100, memory: 1e9 } as const;
 

@@ -16,8 +16,8 @@ export async function wrongClocks(
     Promise.all(nodes.map(async ({ clock }) => (await clock?.read()) ?? []));
   const first = await read();
   if (first.flat().length === 0) return [];
-  // This is long enough to distinguish drift from measurement error. We may miss a strobing clock, which is why callers
-  // check repeatedly.
+  // 20 ms is long enough to distinguish drift from measurement error. We may miss a strobing clock, which is why
+  // callers check repeatedly.
   await time.sleep(20);
   const second = await read();
   return nodes.flatMap(({ name }, i) =>

@@ -5,7 +5,8 @@ import { ROWS } from './expectations.ts';
 import { isGap } from './gaps.ts';
 
 /**
- * The first seed to try. Running with a different value shows that no cell of the catalog depends on particular seeds.
+ * The first seed to try. Set LABRYS_CATALOG_SEED to a different value to verify that no result in the catalog depends
+ * on particular seeds.
  */
 const FIRST_SEED = Number(process.env['LABRYS_CATALOG_SEED'] ?? 1);
 

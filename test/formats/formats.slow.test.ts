@@ -58,7 +58,7 @@ async function check(content: string | Uint8Array, ...options: string[]): Promis
 /** Returns the error message if the file was rejected, and the exit code otherwise. */
 const answer = ({ code, err }: Output): unknown => (code === 64 ? err : code);
 
-/** Matches the operations whose success reveals nothing about the state. */
+/** Matches the names of operations whose success reveals nothing about the state of the object. */
 const UPDATES = /^(write|put|add|remove|append|enqueue|push|insert|transfer)$/;
 const isEvidence = ({ type, f }: HistoryEvent): boolean => type === 'ok' && !UPDATES.test(String(f));
 
@@ -141,7 +141,7 @@ test('registers of any values are judged as by brute force, in every format', as
       const isValid = objects.every((object) => linearize(casRegister, [...object]) !== false);
       const expected = isValid ? (answered.some(isEvidence) ? 0 : 2) : 1;
       const isKeyed = names !== undefined && !answered.some(({ f }) => f === 'read');
-      // The initial value is the fourth value of the group, because neither the simulation nor the injected wrong
+      // We use the fourth entry of `values` as the initial value, because neither the simulation nor the injected wrong
       // result produces it.
       const initial = values[3];
       for (const format of FORMATS) {
@@ -153,7 +153,7 @@ test('registers of any values are judged as by brute force, in every format', as
         ];
         let output = await check(text, ...format.options, ...(isOwn ? [] : options));
         // A wrong result may have a different type from all written values. Labrys then refuses to guess the model, so
-        // we name it.
+        // we specify it.
         if (String(answer(output)).includes('for the guessed model'))
           output = await check(text, ...format.options, ...(isOwn ? [] : options), '--model', 'cas-register');
         expect([format.name, answer(output)], text).toEqual([format.name, expected]);
@@ -271,7 +271,7 @@ const TOKENS = [
   '\ufeff',
 ];
 
-/** Generates a random edit of a text, such as inserting, removing or repeating a part of it. */
+/** Generates a random edit of a string, such as inserting, removing or repeating a substring. */
 const changeOfText = fc.record({
   kind: fc.constantFrom('insert', 'remove', 'repeat', 'replace', 'end' as const),
   at: fc.nat(),
@@ -328,7 +328,7 @@ test('a file with errors is judged or rejected, whatever its names contain', asy
   );
 });
 
-/** Valid values of options, mixed with other words that have a special meaning to some parser. */
+/** Valid option values, mixed with other strings that have a special meaning to some parser. */
 const WORDS = [
   ...'0 1 2 -1 0.5 1e9 1e999 NaN 0x10 10ms 1h nil null :a [ {} [1] [1 "a"] - -- a,b __proto__ constructor ünï'.split(
     ' ',

@@ -47,8 +47,8 @@ const CASES: readonly (readonly [file: keyof typeof FILES, options: string, code
 ];
 
 /**
- * Strips the output that is expected to differ: the name of the command, the duration of the check, and the report,
- * which only Labrys writes.
+ * Strips the output that is expected to differ between `labrys` and `knossos-js`: the name of the command, the duration
+ * of the check, and the line about the report, which only Labrys writes.
  */
 function comparable({ code, out, err }: Output): Output {
   return {

@@ -34,8 +34,8 @@ const assertion = (message: string, condition: boolean): string =>
   JSON.stringify({ antithesis_assert: { message, assert_type: 'always', hit: true, condition } });
 
 /**
- * A server whose first process fails an assertion and exits. Docker then restarts it, and the second process truncates
- * the assertion file.
+ * A server that fails an assertion and exits the first time it runs. Docker then restarts it, and the new process
+ * truncates the assertion file.
  */
 const SERVER = `exec 3> "$ANTITHESIS_SDK_LOCAL_OUTPUT"
 if mkdir /tmp/started; then echo '${assertion('the first start works', false)}' >&3; sleep 1; exit 1; fi
@@ -127,7 +127,7 @@ describe.skipIf(missing)(unless(missing, 'an application in a compose file'), { 
     }
     const faults = ['--nemesis', 'lost-reply:clients..web', '--time', '3s'];
     const result = await resultOf([join(folder.path, 'compose.yml'), ...faults]);
-    // The fault counts as confirmed only if a reply to a driver was actually lost.
+    // The fault counts as confirmed only if a reply to a driver script was actually lost.
     expect(result.metrics.faultsConfirmed).toBeGreaterThan(0);
     expect(result.sentence).toMatch(/^“the first start works” failed in server/);
     const found = new Map(result.properties?.map((property) => [property.name, property]));
@@ -139,7 +139,7 @@ describe.skipIf(missing)(unless(missing, 'an application in a compose file'), { 
       finally_prepared: 'held',
       eventually_no_interpreter: 'undecided',
     });
-    // Apart from the three checks, every operation is an execution of the driver.
+    // Apart from the three checks, every operation is one execution of the driver script.
     expect(found.get('each execution counts')?.evaluations).toBe(result.metrics.operations - 3);
   });
 });

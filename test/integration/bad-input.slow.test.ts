@@ -199,7 +199,7 @@ test('a mistake in a recipe is reported with its position before anything is sta
       file,
       `export default { name: 'mine', ports: {}, recipe: (self, members) =>\n${recipe}, ready: async () => {}, clients: ${clients} };\n`,
     );
-    // We call the check directly, because the `local` runtime would first replace this process.
+    // We call `checkRecipes` directly, because running a test on the `local` runtime would first replace this process.
     const system = await loadSystem(file);
     const plan = { runtime: 'local', nodes: ['n1', 'n2'] } as unknown as Plan;
     try {

@@ -76,8 +76,8 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'when a run is cut short'), (
       const { verdict, checks, metrics } = JSON.parse(stdout) as Result;
       expect([code, verdict], `killed after ${ms} ms`).toEqual([2, 'undecided']);
       expect(checks.every(({ valid }) => valid === true)).toBe(true);
-      // We require a tenth of the configured rate. Even a busy machine achieves that, but a run that lost its history
-      // would not.
+      // We require only a tenth of the configured operation rate. Even a busy machine achieves that, but a run that
+      // lost its history would not.
       expect(metrics.operations).toBeGreaterThan((ms / 1000) * 30 - 30);
       await labrys('clean', '--results', results.path);
       expect((await labrys('clean', '--json')).stdout).toMatch(/"removed":\[\]/);
@@ -89,7 +89,8 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'when a run is cut short'), (
     using temporary = scratch();
     const before = footprint(temporary.path);
     const env = { TMPDIR: temporary.path };
-    // Without a partition, a busy machine may not notice that the backups are 10 ms behind.
+    // We inject a partition because the backups are otherwise only 10 ms behind, and on a busy machine no read may
+    // notice that.
     const stale = 'examples/toykv/system.ts --nemesis partition:one --time 3s --seed 1'.split(' ');
     expect((await labrys('test', ...stale, '--results', results.path)).code).toBe(1);
     const shrinking = start(['shrink', folderIn(results.path), '--results', results.path], env);

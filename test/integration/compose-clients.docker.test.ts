@@ -1,6 +1,6 @@
 /**
- * Tests each included client against a Compose file with one server and an account. The Redis client is tested in
- * compose.docker.test.ts.
+ * Tests each built-in client against a Compose file that defines one server with a user account. The Redis client is
+ * tested in compose.docker.test.ts.
  */
 import { existsSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ import { labrysInProcess, scratch, unless } from './labrys.ts';
 const { engine } = await findTestEnvironment();
 const missing = await whyNoCompose(engine);
 
-/** Returns a service definition that uses the image of an included system. */
+/** Returns a Compose service definition that uses the image of one of the systems that ship with Labrys. */
 async function withImageOf(product: string): Promise<object> {
   const request = debianImage(product, join(import.meta.dirname, '../../docker/products', product));
   await ensureImage((engine as Engine).docker, request, () => {}, AbortSignal.timeout(600_000));

@@ -27,7 +27,7 @@ const { engine } = await findTestEnvironment();
 const missing = await whyNoCompose(engine);
 const IMAGE = 'debian:bookworm-slim';
 
-/** An HTTP server for registers, which keeps them in a directory that a Compose job prepares. */
+/** An HTTP server that stores registers in a directory. A separate Compose job must prepare that directory first. */
 const SERVER = `use IO::Socket::INET;
 -e '/data/prepared' or die "the job has not run\\n";
 my $listener = IO::Socket::INET->new(LocalPort => 8000, Listen => 64, ReuseAddr => 1) or die $!;

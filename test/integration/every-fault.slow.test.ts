@@ -14,8 +14,8 @@ test('with --nemesis all, each supported fault is injected by itself and confirm
   expect(stderr).toContain('unavailable: failpoint: sim cannot write files into nodes');
   const [run = ''] = readdirSync(results.path).filter((name) => name.includes('raft-register'));
   const read = (file: string): string => readFileSync(join(results.path, run, file), 'utf8');
-  // Select the first occurrence of each exclusive fault, that is, of each fault that runs while no other is active.
-  // This includes all scenarios.
+  // Select the first occurrence of each exclusive fault. A fault is exclusive if it must run while no other fault is
+  // active, which is true of all scenarios.
   const { faults } = JSON.parse(read('plan.json')) as Plan;
   const single = faults.filter(
     ({ exclusive, fault }, i) => exclusive && faults.findIndex((other) => other.fault === fault) === i,

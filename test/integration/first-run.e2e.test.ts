@@ -10,7 +10,8 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'a first run on real nodes'),
     const { code, stdout } = await labrys(
       'test',
       'examples/toykv/system.ts',
-      // Without a partition, the backups are only 10 ms behind, and a read may never notice it.
+      // We inject a partition because the backups are otherwise only 10 ms behind, and it is possible that no read
+      // notices that.
       '--nemesis',
       'partition:one',
       '--time',

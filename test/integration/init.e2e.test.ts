@@ -39,7 +39,7 @@ test('files are named so that tsc takes them for modules', async () => {
     expect(readdirSync(to)).toEqual([`my-system.${extension}`, `primary-backup.${extension}`]);
     const system = readFileSync(join(to, `my-system.${extension}`), 'utf8');
     expect(system).toContain(`new URL('./primary-backup.${extension}'`);
-    // With the settings that `tsc --init` writes, imports must name the compiled file.
+    // With the settings that `tsc --init` writes, imports must use the extension of the compiled file.
     expect(system).toContain(`from './primary-backup.${extension.replace('ts', 'js')}'`);
   }
 });

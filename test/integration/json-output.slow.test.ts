@@ -12,7 +12,10 @@ function write(name: string, text: string): string {
   return at(name);
 }
 
-/** Writes a system file that runs the given statements, and then exports Raft with the given members overridden. */
+/**
+ * Writes a system file that runs `statements`, and then exports the Raft system with the properties in `members`
+ * overridden.
+ */
 const system = (name: string, members: string, statements = ''): string =>
   write(
     name,

@@ -40,7 +40,7 @@ const lonely = (folder: string, number: number): string =>
 const correct = 'raft --runtime sim --time 4s --rate 100';
 
 const read = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
-/** Returns the distinct numbers of the tests that a text mentions. */
+/** Returns the distinct test numbers that appear in a string. A test's number is its `--rate`. */
 const numbersIn = (text: string): readonly number[] =>
   [...new Set([...text.matchAll(/--rate (\d{3})/g)].map(([, number]) => Number(number)))]
     .filter((number) => number !== 100)
@@ -58,7 +58,7 @@ const newIn = (summary: string): readonly number[] =>
       .join('\n'),
   );
 
-/** For each kind of output of a nightly run, returns the tests that it reports as having a violation. */
+/** Returns which tests have a violation, according to each of a nightly run's outputs. */
 function violations(folder: string): Readonly<Record<string, readonly number[]>> {
   const results = join(folder, 'results');
   const runs = globSync(join(results, '*/result.json')).filter((path) =>
@@ -149,7 +149,7 @@ function whileStopped<T>(pid: number, look: () => T): T {
   }
 }
 
-/** Asserts that every report that exists includes every recorded violation. */
+/** Asserts that every recorded violation appears in all the reports that have been written so far. */
 function expectAgreement(folder: string): void {
   const exists = (name: string): boolean => existsSync(join(folder, 'results', name));
   const found = violations(folder);
@@ -178,8 +178,8 @@ describe('a night never loses a violation', () => {
     const isIn = (name: 'trend.jsonl' | 'junit.xml') => (number: number) =>
       violations(path)[name]?.includes(number) === true;
     /**
-     * Each nightly run is killed as soon as its condition becomes true. With the last condition, the kill arrives while
-     * the violation is being shrunk.
+     * Each entry gives a condition, and a function that kills the nightly run as soon as the condition becomes true.
+     * With the last entry, the kill arrives while the violation is being shrunk.
      */
     const moments = [
       [hasRun, killNight],
@@ -242,7 +242,8 @@ describe('a night never loses a violation', () => {
       expect(await nightKilledAfter(300_000, killAll)).toBe(1);
       const whole = performance.now() - began;
       const random = seeded(1);
-      // Divide the nightly run into equal parts, and kill it at a random moment in each part.
+      // Divide the duration of a nightly run into equal intervals. For each interval, start a run and kill it at a
+      // random moment within that interval.
       for (let part = 0; part < KILLS; part++)
         await nightKilledAfter(
           (whole * (part + random.below(100) / 100)) / KILLS,

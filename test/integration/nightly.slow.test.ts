@@ -22,7 +22,8 @@ test('a night runs all tests, expects seeded bugs to be found, and removes passi
   expect([code, exitCode, runs.map(({ verdict }) => verdict)], stderr).toEqual([0, 0, ['pass', 'violation']]);
   expect(readFileSync(join(results, 'junit.xml'), 'utf8')).toContain('tests="2" failures="0" errors="0"');
   expect(readFileSync(summary, 'utf8')).toMatch(/^## ✓ All 2 tests/);
-  // The passing run is removed, except for its line in the trend. The run with the violation is kept.
+  // The passing run's directory is removed, although its line in `trend.jsonl` remains. The run with the violation is
+  // kept.
   const kept = readdirSync(results).filter((name) => name.includes('-raft-'));
   expect(kept).toHaveLength(1);
   expect(readFileSync(join(results, kept[0] ?? '', 'plan.json'), 'utf8')).toMatch(/"deadlineMs": ?2000\b/);

@@ -76,8 +76,8 @@ test('a report has the time at which its node made it, and not that of its colle
   );
   expect(reports.length).toBeGreaterThan(0);
   const returns = Array.from({ length: history.length }, (_, id) => history.operation(id).returnTime ?? 0);
-  // Each report gives the time (`since`) at which the node sent the outdated response. Some client must have received a
-  // response shortly after that time.
+  // Each violation report includes `since`, the time at which the node sent the outdated response. Some client must
+  // have received a response shortly after that time.
   for (const { time, details, nodes } of reports) {
     const since = Number(details?.since);
     expect(since).toBeLessThan(time);

@@ -25,7 +25,7 @@ const [packed, project, clone] = ['packed', 'project', 'clone'].map((name) => jo
   string,
 ];
 
-/** We leave out npm's environment variables, which would make Node resolve the packages to their source files. */
+/** We omit npm's environment variables, which would make Node resolve the packages to their source files. */
 const env = { PATH: `${dirname(process.execPath)}:${process.env['PATH']}`, HOME: scratch, TMPDIR: tmpdir() };
 const run = (command: string, args: readonly string[], cwd = project) =>
   spawnSync(command, args, { cwd, env, encoding: 'utf8' });
@@ -202,7 +202,8 @@ test.skipIf(noNamespaces)(unless(noNamespaces, 'a run ends when npx is killed'),
   let output = '';
   for await (const text of npx.stderr) {
     output += String(text);
-    // Kill npx at the first line of progress. The loop ends once no process of the run is left to write output.
+    // Kill npx as soon as it prints a progress line. The loop ends when all of the run's processes have exited and
+    // closed the pipe.
     if (output.includes(' main ')) npx.kill('SIGKILL');
   }
   expect(output).toContain(' main ');

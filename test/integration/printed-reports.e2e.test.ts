@@ -8,7 +8,7 @@ vi.setConfig({ testTimeout: 600_000 });
 
 const ELECTION = join(import.meta.dirname, '../../examples/election/system.ts');
 
-/** Runs the test in memory, without a directory, as a search does, and returns its checks. */
+/** Runs the test in memory, the way a search for failing seeds does, and returns the results of its checks. */
 async function checksOf(bug?: string) {
   const options = {
     runtime: 'sim',

@@ -11,8 +11,8 @@ import {
 } from '../reference/published-bugs-data.ts';
 import { labrys, noNamespaces, scratch, unless } from './labrys.ts';
 
-// Of the bugs in docs/reference/published-bugs.md, this one is the quickest to test in both its affected and its fixed
-// version. test/reference/published-bugs.config.ts tests the others nightly.
+// Of the bugs in docs/reference/published-bugs.md, this one is the quickest to test in both the affected and the fixed
+// version of its system. test/reference/published-bugs.config.ts tests the others nightly.
 const bug = publishedBugs().find(({ id }) => id === 'etcd-15220') as PublishedBug;
 const missing = ['apt-get', 'dpkg-deb'].find((command) => commandPath(command) === undefined);
 const unavailable = noNamespaces ?? (missing && `${missing} is needed to install the versions`);

@@ -66,8 +66,8 @@ test('a bug comes and goes: its commit, the first event that differs, the small 
   const first = await labrys('nightly', '--seed', '1', '--keep', '0', ...notify);
   expect([first.code, hub.issues], first.stderr).toEqual([0, []]);
 
-  // We imitate a CI server, with a different seed, no directories from earlier nightly runs, and a shard whose results
-  // are merged.
+  // We imitate a CI server: the second nightly run uses a different seed, starts without the directories of earlier
+  // runs, and runs as a shard whose results are merged afterwards.
   commit('Save a write', 'store.mjs', store(true));
   const bad = commit('Explain it', 'README', 'text');
   execFileSync('mv', ['results', 'shard'], { cwd });

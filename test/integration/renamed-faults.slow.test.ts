@@ -1,6 +1,6 @@
 /**
- * These tests copy the file of an included fault and change only its name. The copy must be treated exactly like the
- * original.
+ * These tests copy the source file of a built-in fault and change only the fault's name. The copy must be treated
+ * exactly like the original.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, parse, resolve } from 'node:path';
@@ -22,8 +22,8 @@ import { memoryTestbed } from '../../nemesis/testing/memory-testbed.ts';
 import { scratch } from './labrys.ts';
 
 /**
- * The name of the copied fault. It is unlike the name of any included fault, except for the suffix `-restart`, to which
- * earlier versions of Labrys gave a special meaning.
+ * The name of the copied fault. It does not resemble the name of any built-in fault, except for the suffix `-restart`,
+ * which had a special meaning in earlier versions of Labrys.
  */
 const NEW_NAME = 'zz-my-own-restart';
 const PROGRAMS = join(root, 'examples/replicas/system.ts');
@@ -138,7 +138,7 @@ test('a node that stays deaf after its restart is found by a copy of kill, as it
   const system = join(import.meta.dirname, 'deaf-after-restart.ts');
   const kindsIn = ({ result }: Run) =>
     result.checks.flatMap(({ anomalies }) => anomalies.map(({ kind }) => kind));
-  // The bug shows up only if another node is killed first, and n2 later.
+  // We try many seeds, because the bug shows up only if another node is killed before n2 is.
   for (let seed = 1; seed <= 50; seed++) {
     const options = { seed, time: 10_000, quorum: 'never' } as const;
     if (!kindsIn(await simulate(system, { ...options, nemesis: 'kill:one' })).includes('lasting damage'))

@@ -1,6 +1,6 @@
 /**
- * Tests the `vm` runtime with real etcd in a real guest. The tests build on each other, because each guest takes a
- * minute.
+ * Tests the `vm` runtime with real etcd in a real virtual machine. The tests build on each other, because each virtual
+ * machine takes a minute to run.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -70,7 +70,8 @@ async function elsewhere(words: readonly string[], input = '', more = {}) {
 }
 
 /**
- * Returns the QEMU processes that these tests have started, optionally only the children of the given harness process.
+ * Returns the QEMU processes that these tests have started. If `harness` is given, returns only the children of that
+ * process.
  */
 const guestsOf = (harness?: number): number[] =>
   globSync('/proc/[0-9]*').flatMap((process) => {

@@ -34,7 +34,10 @@ function write(results: string, name: string, { plan, result, history }: ReturnT
   );
 }
 
-/** Returns every position in a value, as a pair of the containing object or list and the key within it. */
+/**
+ * Lists every property and array element in a value, recursively. Each is returned as a pair of its containing object
+ * or array and its key.
+ */
 const positions = (value: unknown): (readonly [object, string])[] =>
   typeof value !== 'object' || value === null
     ? []

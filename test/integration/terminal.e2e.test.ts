@@ -53,7 +53,7 @@ async function runInTerminal(
   return { code, lines: lines() };
 }
 
-/** Matches the lines of the live view. */
+/** Matches the lines of the live progress display. */
 const ofTheView = /ok\/s|Ctrl-C: stop|no active faults|^ +\d+ s  (main|healing|final)/;
 
 describe.skipIf(noScript)(unless(noScript, 'on a terminal'), () => {
@@ -79,7 +79,8 @@ describe.skipIf(noScript)(unless(noScript, 'on a terminal'), () => {
     const { code, lines } = await runInTerminal(['demo', '--results', results.path], {
       cols: 100,
       rows: 30,
-      // By the final phase, the violation has been recorded. The live view shows this text until the verdict is known.
+      // By the final phase, the violation has been recorded. The live progress display shows this string until the
+      // verdict is known.
       interruptAt: ' s  final',
     });
     expect(lines.filter((line) => /^(Interrupted|\d  |✗|✓|\?)/.test(line))).toEqual([

@@ -114,8 +114,8 @@ const moments = (from: number, to: number): number[] =>
   Array.from({ length: Math.max(0, to - from + 1) }, (_, i) => from + i);
 
 /**
- * Decides by brute force whether the list of members that a read returned could be correct. It tries every instant
- * during the read, and every time at which each node's silence may have begun.
+ * Returns whether the member list that a read returned could be correct. It uses brute force, trying every instant
+ * during the read, and every time at which each `silence` operation may have made its node unresponsive.
  */
 function excusable({ from, to, value }: Asked, silences: readonly Asked[]): boolean {
   const answered = moments(from, to);
@@ -123,7 +123,7 @@ function excusable({ from, to, value }: Asked, silences: readonly Asked[]): bool
     const own = silences.filter((it) => it.node === node && it.how !== 'fail');
     const begins = (it: Asked): number[] => moments(it.from, it.how === 'ok' ? it.to : LATEST);
     if ((value as readonly string[]).includes(node))
-      // A silence with an unknown outcome may never have begun.
+      // If a `silence` operation has an unknown outcome, the node may never have become unresponsive.
       return own.every(
         (it) =>
           it.how === 'info' ||

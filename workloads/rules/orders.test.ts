@@ -138,7 +138,7 @@ test('the verdict is false if and only if no course of events explains the histo
       fc.array(report, { maxLength: 3 }),
       fc.option(report),
       (order, during, end) => {
-        // The status report from after healing (`~`) is repeated after a long wait, so that the checker sees an
+        // We repeat the status report that follows healing (`~`) after a long wait, so that the checker sees an
         // unfinished order twice.
         const reports = [order, ...during, ...(end === null ? [] : [`~${end}`])];
         const text = reports.join(' ').replace('~', `~${end} ${wait} ~`);

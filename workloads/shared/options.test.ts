@@ -10,7 +10,7 @@ import type { Source, Turn } from '../../harness/workload.ts';
 const workloads = await Promise.all(namesOfWorkloads().map((name) => loadWorkload(name)));
 const [counter, register] = [await loadWorkload('counter'), await loadWorkload('register')];
 
-/** Generates values that people might mistype, and some that would exhaust memory. */
+/** Generates option values that people might mistype, and some values that would exhaust memory. */
 const texts = fc.oneof(
   fc.constantFrom(
     '',

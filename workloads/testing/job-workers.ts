@@ -1,6 +1,6 @@
 /**
- * A correct job queue for simulated tests, together with workers that stand in for the nodes that would send HTTP
- * requests.
+ * A correct job queue for simulated tests, together with simulated workers. In a real test, the workers would be nodes
+ * that send HTTP requests.
  */
 import type { Key } from 'knossos-js';
 import type { Call, ClientBinding } from '../../harness/client.ts';

@@ -27,8 +27,8 @@ export interface SimulateOptions {
 
 /**
  * Simulates a linearizable system. Every operation takes effect at a random instant between its call and its return,
- * which depends only on the seed. An operation with an unknown outcome takes effect either at that instant or not at
- * all.
+ * and the seed determines these instants. An operation with an unknown outcome takes effect either at its instant or
+ * not at all.
  */
 export function simulate<Ops extends Operations>(
   source: Source<Ops>,

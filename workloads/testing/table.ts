@@ -1,8 +1,8 @@
 import type { PredicateStep } from '../predicates.ts';
 
 /**
- * Executes one step of a transaction of the workload `predicates`. Selects read from `index`, which by default is
- * consistent with the rows.
+ * Executes one step of a transaction of the workload `predicates`. A select reads from `index` rather than from `rows`.
+ * By default, the two are consistent.
  */
 export function executeStep(
   step: PredicateStep,

@@ -2,8 +2,8 @@ import { NotApplied, type Call, type Client } from '../../harness/client.ts';
 import type { WatchEvent, WatchOps } from '../watch.ts';
 
 /**
- * A function that decides which events a store delivers when a watcher resumes on another connection, given the events
- * that the watcher missed.
+ * A function that simulates a watcher resuming on another connection. It receives the events that the watcher missed,
+ * and returns the events that the store delivers.
  */
 export type Resume = (missed: readonly WatchEvent[], before: readonly WatchEvent[]) => readonly WatchEvent[];
 

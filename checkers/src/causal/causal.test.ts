@@ -36,7 +36,8 @@ describe('distinguishes the levels:', () => {
     });
   });
   test('a session that changes its order of writes satisfies CCv but not CM', () => {
-    // CCv and CM need different orders of the writes to key 0. The history comes from figure 3(a) of Bouajjani et al.
+    // In this history, causal convergence (CCv) and causal memory (CM) require different orders of the writes to key 0.
+    // It comes from figure 3(a) of Bouajjani et al.
     const text =
       'w 0 1\n-----\nw 1 1\n-----\nr 2 0\n-----\nw 0 2\n-----\nr 0 3\n=====\nw 2 1\n-----\nr 1 0\n-----\nw 0 3';
     expect(levelsOf(text)).toMatchObject({ CC: true, CCv: true });

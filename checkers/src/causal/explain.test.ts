@@ -26,7 +26,10 @@ function drawn(seed: number, steps: number): SimulatedTransaction[] {
   });
 }
 
-/** Selects the transactions `ids`, and drops their reads of values that unselected transactions wrote. */
+/**
+ * Returns the transactions with the given `ids`. A read is dropped if its value was written by a transaction outside
+ * this selection.
+ */
 function partOf(rows: readonly SimulatedTransaction[], ids: readonly number[]): SimulatedTransaction[] {
   const kept = rows.filter((_, id) => ids.includes(id));
   const values = new Set(

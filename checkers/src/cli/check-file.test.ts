@@ -43,7 +43,7 @@ test.each([
 
 /**
  * Checks a history in which one client runs operations in sequence. Each operation is given as
- * `[f, input, output, further fields]`.
+ * `[f, input, output, others]`, where `others` holds any additional fields.
  */
 async function checkInTurn(
   model: string | undefined,

@@ -22,7 +22,7 @@ const FORMATS = [
   ['zstd', checkedZstd],
 ] as const;
 
-/** Compresses a text with a checksum, as the `zstd` command does. */
+/** Compresses a string and adds a checksum, as the `zstd` command does. */
 function checkedZstd(contents: string): Uint8Array {
   return zstdCompressSync(contents, { params: { [constants.ZSTD_c_checksumFlag]: 1 } });
 }

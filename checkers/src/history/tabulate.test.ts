@@ -117,8 +117,8 @@ test('columns hold any processes, times and numbers of names, and lose nothing',
     type: fc.constantFrom('ok', 'fail', 'info', 'none'),
   });
   const rows = fc.uniqueArray(row, { minLength: 1, selector: (one) => one.process });
-  // The number of filler operations that precede the generated ones. With 1020 of them, the history table's columns are
-  // nearly full, so they must grow to hold the rest.
+  // The number of filler operations to insert before the generated operations. 1020 fillers nearly exhaust the initial
+  // capacity of the history table, so the table must grow to hold the rest.
   const filled = fc.constantFrom(0, 1020);
   const losesNothing = (
     drawn: typeof rows extends fc.Arbitrary<infer Rows> ? Rows : never,

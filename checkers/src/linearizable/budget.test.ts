@@ -17,9 +17,9 @@ function clock(): { now: () => number; tick: (ms: number) => void } {
 }
 
 /**
- * Returns a queue model and a history of 15 concurrent enqueues that can happen in any order. The model does not
- * declare itself a container, so the checker must use its general search, and each of the model's steps takes `ms`
- * milliseconds.
+ * Returns a queue model and a history of 15 concurrent enqueues that can happen in any order. Each step of the model
+ * takes `ms` milliseconds. The model is not declared as a container, so the checker must use its general search instead
+ * of its fast algorithm for queues.
  */
 function concurrentEnqueues(
   ms: number,

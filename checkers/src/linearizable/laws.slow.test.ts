@@ -26,7 +26,7 @@ function answerFor(history: Recorded): unknown {
   return (linearizable(casRegister, { explained: 0 }).check(history, unlimited()) as Verdict).valid;
 }
 
-/** The operations on a single register from which histories are built, each with one possible outcome. */
+/** The register operations from which these tests build histories. Each entry includes the operation's outcome. */
 const OPERATIONS = [
   { f: 'write', input: 1, type: 'ok' },
   { f: 'write', input: 2, type: 'ok' },
@@ -84,7 +84,10 @@ test('every algorithm agrees with brute force on every history of three operatio
   expect(compared).toBeGreaterThan(3 * 15_000);
 });
 
-/** Returns the result of every algorithm for a single register. The zone algorithm is included only if it applies. */
+/**
+ * Checks the history of a single register with each linearizability algorithm, and returns their verdicts. The zone
+ * algorithm is skipped if it does not apply to this history.
+ */
 function answersOf(history: Recorded): boolean[] {
   const steps = registerSteps(history as never, casRegister.register as never, null);
   const byZones = zones(steps).answers[history.keys.length];
@@ -123,7 +126,7 @@ const changedHistories = fc
   });
 
 test('a pending write can be placed before a crashed write that leaves the value unchanged', () => {
-  // The write of 1 is legal only between the two compare-and-sets, and after it the value 4 must be written again.
+  // The write of 1 can take effect only between the two compare-and-sets, and the value 4 must then be written again.
   const { history } = tabulate<CasRegisterOps>(
     [
       [1, 'invoke', 'write', 4],
@@ -271,7 +274,10 @@ function events(history: Recorded): HistoryEvent<CasRegisterOps>[] {
   return found.toSorted((a, b) => a.index - b.index);
 }
 
-/** Applies `change` to each event of a history, and adds operations by new clients that span the whole history. */
+/**
+ * Applies `change` to each event of a history, and inserts the operations `added`. Each added operation has its own
+ * client, and spans the whole history.
+ */
 function rewritten(
   history: Recorded,
   change: (event: HistoryEvent<CasRegisterOps>) => HistoryEvent<CasRegisterOps>,

@@ -214,7 +214,7 @@ const wrongHints = fc.record(
       (a, b) => String(a).length === String(b).length,
     ),
     hash: fc.constant(() => 0),
-    // Earlier versions of the checker trusted the following hints.
+    // Earlier versions of the checker relied on the following properties of a model, without verifying them.
     anonymous: fc.boolean(),
     register: fc.constant({ read: 'read', write: 'read', cas: 'read', add: 'write', pop: 'read' }),
     container: fc.constant({ put: 'write', take: 'read', order: 'last in, first out' }),

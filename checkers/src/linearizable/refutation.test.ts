@@ -236,8 +236,8 @@ describe.each([...own, ...builtIn])('a violation of %s', (_, model, choices) => 
     forViolations(model, choices, ({ kind, explanation, operations, impossible = NaN, canBe }, ops) => {
       expect(operations).toContain(impossible);
       expect(canBe?.at(-1)?.operation).toBe(impossible);
-      // The explanation must name the client of the impossible operation. Lost writes and wrong releases are exempt,
-      // because their explanations concern all later reads or two operations.
+      // The explanation must identify the client of the impossible operation. There are two exceptions: a lost write is
+      // explained by all later reads, and an invalid release by a pair of operations.
       if (kind === 'lost write') expect(ops[impossible].f).not.toBe('write');
       else if (!explanation.startsWith('A release succeeded'))
         expect(explanation).toMatch(

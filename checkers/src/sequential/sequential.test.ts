@@ -49,7 +49,10 @@ D |─ read → 2 ─|`),
   });
 });
 
-/** Generates single reads and writes with only a few distinct values, so that a read does not identify its write. */
+/**
+ * Generates single reads and writes with only a few distinct values, so that the result of a read does not reveal which
+ * write it observed.
+ */
 function repeating(seed: number, count: number): SimulatedTransaction[] {
   const random = fractions(seed);
   const below = (limit: number): number => Math.floor(random() * limit);
@@ -84,8 +87,8 @@ test('the frontier search agrees with brute force if values repeat', () => {
   );
 });
 
-// This history needs the frontier search. The other algorithm, which guesses the write that each read observed, gives
-// up on it, even if it treats a delete as just another repeated value.
+// Only the frontier search can check this history. The other algorithm guesses which write each read observed, and it
+// gives up here, even if it treats a delete as just another repeated value.
 test('the frontier search decides a history with deletes, two values and times that say nothing', () => {
   const rows = simulatedTransactions({
     kind: 'register',

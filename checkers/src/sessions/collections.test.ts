@@ -10,9 +10,7 @@ import { seededRandom } from '../testing/seeded-random.ts';
 import { SESSION_GUARANTEES, type SessionGuarantee } from './guarantees.ts';
 import { sessions } from './sessions.ts';
 
-/**
- * An operation that ends before the next operation begins. `value` is the input of an update, or the result of a read.
- */
+/** An operation in a history without concurrency. `value` is the input of an update, or the result of a read. */
 interface Action {
   readonly session: number;
   readonly f: string;
@@ -168,15 +166,15 @@ type Kind = 'set' | 'set with removals' | 'counter' | 'counter with decreases';
 interface Update {
   readonly key: string;
   readonly value: number;
-  /** For a removal, the additions that its node had already received. */
+  /** If this update is a removal, the additions that it cancels, which are those that its node had already received. */
   readonly removes?: readonly Update[];
   readonly dependencies: readonly Update[];
 }
 
 /**
- * Simulates a store that provides the given guarantees as Terry et al. (1994) describe them, and otherwise delivers
- * updates in any order. Its sets are observed-remove sets, in which an update also depends on the earlier updates of
- * the same element on its node.
+ * Simulates a store that provides the given session guarantees as Terry et al. (1994) describe them, and otherwise
+ * delivers updates in any order. Its sets are observed-remove sets. An update of a set also depends on its node's
+ * earlier updates of the same element.
  */
 function replicated(
   kind: Kind,
@@ -297,8 +295,8 @@ test('a counter whose sums show all their additions gets the verdict of the same
       fc.subarray([...SESSION_GUARANTEES]),
       fc.constantFrom(...SINGLE),
       (seed, kept, model) => {
-        // Remove the node names. With them, the checker might attribute a violation in the set's history to a node's
-        // rollback and excuse it.
+        // Remove the node names. Otherwise, the checker might excuse a violation in the set's history by assuming that
+        // a node rolled back.
         const ofSet = replicated('set', kept, seed, 14).map((action) => ({ ...action, node: undefined }));
         const [expected, found] = [ofSet, asCounter(ofSet)].map(
           (actions) => verdictOf(model, historyOf(actions)).valid,

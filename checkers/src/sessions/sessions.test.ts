@@ -12,8 +12,8 @@ import { checkSessions, GUARANTEES, sessions, type Guarantee } from './sessions.
 import { bayouHistory } from './testing/bayou.ts';
 
 /**
- * Parses a sequence of operations such as `A w x 1 n2`. The fields are the session, a read or a write (`w?` gets no
- * response), the key, the value or `-` for none, and the node.
+ * Parses a sequence of operations such as `A w x 1 n2`. The fields are the session, the action (`r` for a read, `w` for
+ * a write, `w?` for a write without a response), the key, the value (`-` for none), and the node.
  */
 function historyOf(text: string, hasTimes = true): History {
   const events = text.split(', ').flatMap((operation, i): HistoryEvent[] => {
@@ -61,22 +61,23 @@ test.for<readonly [string, ...string[]]>([
   ['A w x 1 n1, A w x 2 n2, B r x 2 n1, B r x 1 n1', 'monotonic writes', 'PRAM'],
   // A write is rolled back, as can happen in MongoDB with the read concern `local`.
   ['A w x 1, A w? x 2, B r x 2, B r x 1', 'monotonic reads', 'PRAM'],
-  // In the first four histories, n1 rolls back a write together with the write that depends on it, which does not
-  // violate monotonic writes. The last two do violate it, because the dependent write is lost on n2, or on n1 at a
-  // different time.
+  // In the first four histories, n1 rolls back a write together with a later write that depends on it. This does not
+  // violate monotonic writes. The last two histories do violate that guarantee, because the later write is lost on
+  // another node (n2), or on n1 at a different time.
   ['A w x 1 n1, A w y 2 n1, B r y 2 n1, B r x - n1, B r y - n1', 'monotonic reads', 'PRAM'],
   ['A w x 1 n1, B r x 1 n1, B w y 2 n1, C r y 2 n1, C r x - n1, C r y - n1', 'monotonic reads', 'PRAM'],
   ['A w x 1 n1, B r x 1 n1, A w x 2 n1, B r x 2 n1, B r x 1 n1', 'monotonic reads', 'PRAM'],
   ['A w x 1 n1, A w x 2 n1, A r x 2 n1, A r x - n1', 'read your writes', 'monotonic reads', 'PRAM'],
   ['A w x 1 n1, A w y 2 n1, C r y 2 n2, B r y 2 n1, B r x - n1, D r y - n2', 'monotonic writes', 'PRAM'],
   ['A w x 1 n1, A w y 2 n1, B r y 2 n1, B r x - n1, C r y 2 n1, D r y - n1', 'monotonic writes', 'PRAM'],
-  // A later write has survived the rollback of its dependency, as can happen in MongoDB with the write concern 1.
+  // A write was rolled back, but a later write that depends on it has survived. This can happen in MongoDB with the
+  // write concern 1.
   ['A w x 1 n1, C r x 1 n1, D r x - n1, A w y 2 n1, B r y 2 n1, B r x - n1', 'monotonic writes', 'PRAM'],
   ['A w x 1, A w y 2, B r y 2, B r x -', 'monotonic writes', 'PRAM'],
   ['A w x 1, B r x 1, B w y 2, C r y 2, C r x -', 'writes follow reads'],
   ['A w x 1 n1, A w y 2 n1, B r y 2 n1, B r x - n2', 'PRAM', 'session guarantees'],
   ['A w x 1 n1, A w x 2 n2, A r x 1 n1', 'PRAM', 'session guarantees'],
-  // A node orders a new write after every value that it has acknowledged or returned, for any session.
+  // A node orders each new write after every value that it has already acknowledged or returned to any session.
   ['A w x 1 n1, B r x 1 n2, B w x 2 n1, B r x 1 n2', 'read your writes', 'PRAM'],
   ['A w x 1 n1, B w x 2 n1, B r x 1 n2', 'read your writes', 'PRAM'],
   ['A w x 1 n1, B w x - n1, B r x 1 n2', 'read your writes', 'PRAM'],
@@ -89,12 +90,12 @@ test.for<readonly [string, ...string[]]>([
   ['A w? x 1 n1, B w x 2 n1, B r x 1 n1'],
   // This history is legal, because n2's clock may give the write of 2 an earlier timestamp than the write of 1.
   ['A w x 1 n1, C r x 1 n2, B w x 2 n2, D r x 2 n3, D r x 1 n3'],
-  // A delete explains a read that finds nothing only if the delete has already begun.
+  // A delete can explain an empty read only if the delete began before the read returned.
   ['A w x 1, A r x -, B w x -', 'read your writes', 'PRAM'],
   ['A w x 1, B r x 1, B r x -, C w x -', 'monotonic reads', 'PRAM'],
   ['A w x 1, A w y 2, B r y 2, B r x -, C w x -', 'monotonic writes', 'PRAM'],
   ['A w x 1, B w x -, A r x -'],
-  // The write that began later may lose, and sessions may disagree about which write won.
+  // Of two conflicting writes, the later one may lose, and sessions may disagree about which write won.
   ['A w x 1, B w x 2, C r x 2, C r x 1'],
   ['A w x 1, B w x 2, A r x 2, B r x 1'],
   // In a last-writer-wins store, B's write of x = 2 can hide A's write of x = 1. Only PRAM forbids this history.

@@ -15,8 +15,8 @@ import { Suspects } from './suspects.ts';
 import { externalReads } from './views.ts';
 
 /**
- * Decides from the definition whether some order of the writes explains all reads of one session. Such an order exists
- * if the causal dependencies and the orderings that those reads require form no cycle.
+ * Returns whether some order of the writes explains all reads of one session. The reads impose ordering constraints on
+ * the writes, and an order exists if these constraints and the causal dependencies form no cycle.
  */
 function hasOwnOrder(base: CausalBase, session: number): boolean {
   const { txns, source, members, sessionStart } = base;
@@ -43,7 +43,10 @@ function hasOwnOrder(base: CausalBase, session: number): boolean {
   return topologicalOrder(base, demands).length === members.length;
 }
 
-/** Makes a read stale, by giving it the result of the read of the same key that came `back` reads earlier. */
+/**
+ * Makes one read stale, by copying the result of an earlier read of the same key. `back` is the number of reads of that
+ * key to go back.
+ */
 function makeStale(history: readonly SimulatedTransaction[], [which, back]: readonly [number, number]): void {
   const reads = history.flatMap(({ t, ops }) => (t === 'ok' ? ops.filter(([f]) => f === 'r') : []));
   const read = reads[which % reads.length];

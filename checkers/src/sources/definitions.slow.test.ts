@@ -27,7 +27,7 @@ import {
 } from './testing/small-histories.ts';
 import { withWeaker, type RegisterPromise } from '../model-order.ts';
 
-/** A checker, followed by the definitions that must all hold for it to pass a history. */
+/** A checker, followed by its brute-force definitions. The checker should pass a history only if all of them hold. */
 type Model = readonly [Checker, ...Definition[]];
 
 const ofGuarantees = (...guarantees: SessionGuarantee[]): Model => [
@@ -59,8 +59,8 @@ const lists = smallHistories(
 ).filter(hasFewSources);
 
 /**
- * Returns whether a history is small enough for the definitions, which try every possible append for every element that
- * was read.
+ * Returns whether a history is small enough to check by brute force. For each list element that was read, the
+ * brute-force search tries every append that could have produced it.
  */
 function hasFewSources(operations: readonly SmallOperation[]): boolean {
   const appends = operations.flatMap(({ writes }) => writes);
@@ -82,9 +82,9 @@ const impliedBy = ({ name }: Checker): SessionGuarantee[] =>
   );
 
 /**
- * Returns whether every read can have observed only one write, which is the case if values are unique and there are no
- * deletes or compare-and-sets. In other histories, the checker uses the order of writes on a node only where that order
- * is certain.
+ * Returns whether each read identifies the write that it observed. This is the case if values are unique and there are
+ * no deletes or compare-and-sets. In other histories, the checker relies on the order of a node's writes only where
+ * that order is certain.
  */
 function hasCertainSources(operations: readonly SmallOperation[]): boolean {
   const writes = operations.flatMap((one) => one.writes.map(({ key, value }) => `${key} ${value}`));

@@ -43,8 +43,8 @@ export interface CheckerCase {
   /** The largest number of operations that the checker can handle in practice. */
   readonly maxOperations?: number;
   /**
-   * True if the checker performs a search, and therefore stops at the deadline. Checkers that make a linear pass finish
-   * quickly anyway.
+   * True if the checker performs a search, and therefore must stop at the deadline. The other checkers run in linear
+   * time, so they finish quickly even without a deadline.
    */
   readonly searches?: true;
   /** True if the checker starts its work regardless of the memory limit. */

@@ -60,7 +60,7 @@ export function hasLegalOrder<State>(
 }
 
 /**
- * Returns the history as it stood when each successful operation returned, followed by the whole history. In each
+ * Returns prefixes of the history: one that ends at each successful return, and finally the whole history. In each
  * prefix, the operations that were still in progress have an unknown outcome.
  */
 export function prefixesOf(operations: Iterable<Operation>): Operation[][] {

@@ -15,8 +15,8 @@ export function eventsOf<Ops extends Operations>(history: History<Ops>): History
 }
 
 /**
- * Converts simulated transactions into history events. A transaction that never returned gets an `info` event, which
- * comes `unknownAfter` events after its invocation.
+ * Converts simulated transactions into history events. If a transaction never returned, an `info` event is inserted
+ * `unknownAfter` events after its invocation.
  */
 export function eventsOfTransactions(
   rows: readonly SimulatedTransaction[],
@@ -34,7 +34,7 @@ export function eventsOfTransactions(
 }
 
 /**
- * Replaces the result of one operation with the result of another operation that has the same name and key. The new
+ * Replaces the result of one operation with the result of another operation that has the same function and key. The new
  * result is usually wrong.
  */
 export function withWrongAnswer(

@@ -11,8 +11,8 @@ export interface GrowingLoad extends ClientLoad {
    */
   readonly puts?: number;
   /**
-   * Returns the text that an operation writes. By default, the text contains the process and the operation number, as
-   * in `x 3 17 y`.
+   * Returns the string that an operation writes. By default, it contains the process and the operation number, as in
+   * `x 3 17 y`.
    */
   readonly write?: (number: number, random: () => number) => string;
   /** The number of stale gets to inject into the last tenth of the history. */
@@ -20,13 +20,14 @@ export interface GrowingLoad extends ClientLoad {
 }
 
 /**
- * The age at which an overwritten text is old enough for an injected stale read. The age is the number of operations
- * per client that have taken effect since the text was overwritten.
+ * How long ago a value must have been overwritten before an injected stale read may return it. The unit is operations
+ * per client.
  */
 const STALE = 10;
 
 /**
- * Simulates a correct store of strings, and returns its history. No text is written twice, unless `write` repeats one.
+ * Simulates a correct store of strings, and returns its history. No string is written twice, unless the `write`
+ * function returns duplicates.
  */
 export function growingHistory(load: GrowingLoad): History<KvOps> {
   const { operations, clients, keys = 1, puts = 0.1, write } = load;

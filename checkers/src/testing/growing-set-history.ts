@@ -17,8 +17,8 @@ export interface GrowingSetLoad {
 
 /**
  * Simulates a set to which several clients add elements concurrently, and which is occasionally read in full. Reads
- * return typed arrays. If `order` is `kept`, these are all views of one array, so that a thousand reads of a million
- * elements fit in memory.
+ * return typed arrays. If `order` is `kept`, all reads return views of the same array, so that a thousand reads of a
+ * million elements fit in memory.
  */
 export function growingSetHistory({
   adds,

@@ -33,7 +33,9 @@ function renamed(value: unknown): unknown {
   return typeof value === 'number' ? 2 * value + 1 : value;
 }
 
-/** The test cases whose numbers cannot be renamed, because they are counts, times or positions. */
+/**
+ * The test cases in which numbers cannot be replaced with other numbers, because they are counts, times or positions.
+ */
 const WITH_MEANINGFUL_NUMBERS = new Set([
   'counters, by search',
   'counter bounds',
@@ -54,7 +56,10 @@ function pickCall(events: Events, pick: number): HistoryEvent | undefined {
   return calls[pick % calls.length];
 }
 
-/** Adds a copy of an operation, which a new client invokes at the start of the history and completes at the end. */
+/**
+ * Adds a copy of an operation that spans the whole history. A new client invokes it at the start, and it completes at
+ * the end.
+ */
 function withSpanningOperation(
   events: Events,
   call: HistoryEvent | undefined,
@@ -74,7 +79,7 @@ function tabulated(events: Events): History {
   return tabulate(events.map((event, index) => ({ ...event, index }))).history;
 }
 
-/** Defines tests which check that irrelevant changes to a history do not change its verdict. */
+/** Defines tests to verify that irrelevant changes to a history do not change its verdict. */
 export function testNeutralChanges(checkerCases: readonly CheckerCase[]): void {
   test.each(checkerCases)(
     '$name: the verdict does not depend on names, times and operations without effect',

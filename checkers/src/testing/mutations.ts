@@ -8,8 +8,8 @@ import { tabulate } from '../history/tabulate.ts';
 import type { ClientLoad } from './client-history.ts';
 
 /**
- * A completed operation to add to a history. It is performed by a client that does not appear in the original history.
- * `client` chooses among several such clients, and defaults to the first.
+ * A completed operation to add to a history. It is performed by a new client that does not appear in the original
+ * history. `client` selects one of several new clients, and defaults to the first.
  */
 export interface AddedOperation {
   readonly f: string;
@@ -65,7 +65,8 @@ export const object =
   (seed: number): History =>
     objectHistory({ ...load(seed), operations: 2 * OPERATIONS, nodes }, make(2 * OPERATIONS));
 /**
- * Defines tests which add violations to valid histories, and check that each checker detects them and points to them.
+ * Defines tests that add violations to valid histories, and verify that each checker detects the violation and blames
+ * the right operations.
  */
 export function testViolations(rows: readonly Row[]): void {
   test.each(
@@ -88,7 +89,8 @@ export function testViolations(rows: readonly Row[]): void {
         const shown = verdict.anomalies.flatMap(({ operations }) => operations);
         expect(shown.filter((id) => suspects.includes(id))).not.toEqual([]);
         expect(verdict.extents).not.toEqual([]);
-        // Only one violation was added, so a lower bound on the affected operations must not exceed 1.
+        // Only one violation was added, so if the checker reports a lower bound on the number of affected operations,
+        // that bound must not exceed 1.
         for (const { affected, total, atLeast } of verdict.extents ?? [])
           expect(affected).toBeLessThanOrEqual(atLeast ? 1 : total);
       }),

@@ -157,7 +157,9 @@ export function convergingRegisters(turns: number): SimulatedObject {
   };
 }
 
-/** A series of consensus instances, each of which receives a dozen operations, both proposals and reads. */
+/**
+ * A series of consensus instances. Each instance receives a dozen operations, which are a mix of proposals and reads.
+ */
 export function consensusInstances(): SimulatedObject {
   const decided = new Map<Key, unknown>();
   return {
@@ -173,8 +175,9 @@ export function consensusInstances(): SimulatedObject {
 }
 
 /**
- * Transactions that commit unless a participant votes no. Each transaction is followed by reads of its outcome. In the
- * last tenth of the history, these reads are `settled` operations.
+ * An atomic commit protocol, in which a transaction commits unless a participant votes no. Each transaction is followed
+ * by queries of its outcome. In the last tenth of the history, these queries use the `settled` operation instead of
+ * `outcome`.
  */
 export function atomicCommits(turns: number): SimulatedObject {
   const ended = new Map<Key, readonly ['commit' | 'abort', number | null]>();
@@ -194,8 +197,8 @@ export function atomicCommits(turns: number): SimulatedObject {
 }
 
 /**
- * A cluster in which every node lists all nodes as members. In the first half of the history, some nodes briefly go
- * silent.
+ * A cluster in which every node lists all nodes as members. In the first half of the history, occasional `silence`
+ * operations make a node briefly unresponsive.
  */
 export function membership(nodes: number, turns: number): SimulatedObject {
   const members = Array.from({ length: nodes }, (_, i) => `n${i + 1}`);
@@ -211,8 +214,8 @@ export function membership(nodes: number, turns: number): SimulatedObject {
 }
 
 /**
- * A store in which each key is owned by the node whose index is the key's number modulo `nodes`. Clients write keys,
- * and at the end each node reports the keys that it owns.
+ * A sharded store, in which key number k is owned by node number k modulo `nodes`. Clients write keys, and at the end
+ * each node reports the keys that it owns.
  */
 export function keyOwnership(nodes: number, turns: number): SimulatedObject {
   const members = Array.from({ length: nodes }, (_, i) => `n${i + 1}`);

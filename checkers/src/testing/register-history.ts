@@ -23,8 +23,8 @@ export interface RegisterLoad {
   readonly cas?: boolean;
   readonly reads?: number;
   /**
-   * The mean pause between the operations of a client, as a multiple of the mean latency. A pause of 0 gives full load,
-   * which is the hardest case to check.
+   * The mean think time between the operations of a client, as a multiple of the mean latency. A value of 0 gives full
+   * load, which is the hardest case to check.
    */
   readonly think?: number;
   /**

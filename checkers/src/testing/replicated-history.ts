@@ -32,9 +32,9 @@ export interface ReplicatedLoad extends Partial<Replication> {
    */
   readonly hasViolation?: boolean;
   /**
-   * Makes one read stale by this many writes to its key. The read belongs to a transaction in the middle of the history
-   * that also reads another key. It is not known in advance whether a different order of the writes can explain the
-   * result.
+   * If set, one read returns a value that is this many writes out of date. The read is in the middle of the history, in
+   * a transaction that also reads another key. The resulting history may or may not be valid, because a different order
+   * of the writes might explain the stale value.
    */
   readonly staleBy?: number;
 }

@@ -24,8 +24,8 @@ export interface Replication {
   /** The mean time that an update takes to reach a replica, measured in transactions. */
   readonly lag: number;
   /**
-   * The length of a partition, measured in transactions, or 0 for no partitions. During every fourth period of this
-   * length, one replica is isolated but keeps serving requests.
+   * The duration of each network partition, measured in transactions, or 0 for no partitions. Time is divided into
+   * periods of this length. In every fourth period, one replica is isolated but keeps serving requests.
    */
   readonly partition: number;
 }
@@ -36,7 +36,10 @@ interface Update {
   readonly origin: number;
   readonly clock: number;
   readonly writes: Steps;
-  /** For each log, the number of updates that the originating replica had applied when it made this update. */
+  /**
+   * The update's causal dependencies, as a vector clock. For each log, it gives the number of updates that the
+   * originating replica had already applied.
+   */
   readonly after: readonly number[];
   /** The time at which the update reaches each replica. */
   readonly arrival: readonly number[];

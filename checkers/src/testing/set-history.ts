@@ -10,7 +10,7 @@ export interface SetLoad extends ClientLoad {
   readonly reads?: number;
 }
 
-/** Operations choose their element from this many of the most recently added elements. */
+/** The number of recently added elements from which an operation chooses its element. */
 const RECENT = 50;
 
 /** Simulates a correct set, and returns its history. No element is added twice. */

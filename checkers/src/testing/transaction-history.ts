@@ -29,8 +29,8 @@ export interface Simulation {
   /** The maximum number of steps in a transaction. The default is 4. */
   readonly steps?: number;
   /**
-   * The number of keys in use at any time, which defaults to 10. A key is replaced with a new one after `writesPerKey`
-   * writes, which defaults to 32.
+   * The number of keys in use at any time. The default is 10. A key is retired and replaced after `writesPerKey` writes
+   * (32 by default).
    */
   readonly keys?: number;
   readonly writesPerKey?: number;
@@ -44,7 +44,10 @@ export interface Simulation {
   readonly readBeforeWrite?: boolean;
 }
 
-/** A simulated transaction in the `neutral` format. */
+/**
+ * A simulated transaction, with the field names of the `neutral` file format. `p` is the process and `t` is the
+ * outcome. `i` and `e` are the event indexes of the call and the return.
+ */
 export interface SimulatedTransaction {
   readonly p: number;
   t: 'ok' | 'fail' | 'info';

@@ -7,9 +7,10 @@ import { checkListAppend } from './lists/list-append.ts';
 import { checkRwRegister } from './registers/rw-register.ts';
 
 /**
- * Describes a transaction by its process, its steps, and the transaction that returned before it was called. In the
- * steps, `x1` is a write, `x=1` a read, and `x=` a read of the initial value. The table below has each kind of cycle in
- * three forms: closed by data dependencies alone, by session order, and by real time.
+ * Describes a transaction by its process, its steps, and optionally another transaction that returned before it was
+ * called. In the steps, `x1` is a write, `x=1` a read, and `x=` a read of the initial value. The table below lists each
+ * kind of cycle in three forms: one that consists only of data dependencies, one that needs session order, and one that
+ * needs real time.
  */
 type TransactionSpec = readonly [process: number, steps: string, after?: number];
 
@@ -122,8 +123,9 @@ function rows(
   const isWaitedFor = specs.map(([process], t) =>
     specs.some(([p, , after], other) => after === t || (other > t && p === process)),
   );
-  // The events come in three phases: first the calls, then the returns that others wait for and the calls of the
-  // waiting transactions, and finally the remaining returns.
+  // The events are ordered as follows. First come the calls of the transactions that wait for no other. Next come the
+  // returns that other transactions wait for, then the calls of the waiting transactions, and finally the remaining
+  // returns.
   const n = specs.length;
   return specs.map(([process, steps], t) => ({
     p: 100 + process,

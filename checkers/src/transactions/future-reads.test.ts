@@ -74,7 +74,10 @@ const transactionsOf = (written: readonly (number | null)[]) =>
     ),
   );
 
-/** For each key, the versions that a read may return, each with the position at which its writer was called. */
+/**
+ * Maps each key to the versions that a read may return. `call` is the event index at which the version's writer was
+ * called.
+ */
 type Versions = ReadonlyMap<unknown, readonly { readonly value: unknown; readonly call: number }[]>;
 
 /**
@@ -103,8 +106,8 @@ const execute =
 test.for([
   ['read committed', [1, 2, null], false],
   ['serializable', [1, 2], false],
-  // With deletes (`null`), the checker may explain a read by a delete that was called later, provided that the delete
-  // changes nothing. A pass then guarantees only that some serial order exists.
+  // If there are deletes (`null`), the checker may attribute a read to a delete that was called later, provided that
+  // the delete changes nothing. A pass then guarantees only that some serial order exists.
   ['serializable', [1, 2, null], true],
 ] as const)('%s agrees with brute force if the values %j repeat', ([level, written, mayPassWithFuture]) => {
   const seen = new Set<unknown>();

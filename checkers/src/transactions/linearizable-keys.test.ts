@@ -12,7 +12,7 @@ import { listAppend } from './lists/list-append.ts';
 type Lists = Readonly<Record<string, readonly unknown[]>>;
 
 /**
- * Executes the steps of a transaction that access the given keys. A register is represented as a list, and a read
+ * Executes a transaction, ignoring its steps on keys other than `keys`. A register is represented as a list, and a read
  * returns its last element.
  */
 const execute =

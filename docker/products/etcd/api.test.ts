@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { NotApplied } from '../../../harness/index.ts';
 import { type EtcdApi, connectTo } from './api.ts';
 
-/** A server that responds with whatever status and text the request asks for. */
+/** A server that responds with whatever status and body the request asks for. */
 const server = createServer((request, reply) => {
   let body = '';
   request.on('data', (piece: Buffer) => (body += String(piece)));

@@ -6,8 +6,8 @@ import { hadNoReceiver, wasNotLast } from './connection.ts';
 test('a request was not applied if the server says that nobody received it', () => {
   expect(hadNoReceiver(new NoRespondersError('$JS.API.CONSUMER.MSG.NEXT.s.c'))).toBe(true);
   expect(hadNoReceiver(new TimeoutError())).toBe(false);
-  // An acknowledgment that no server received does not prove that the dequeue had no effect. The message was already
-  // delivered, and is not redelivered for 30 s.
+  // If no server received the acknowledgment, the dequeue may still have had an effect. The message was already
+  // delivered, and will not be redelivered for 30 s.
   expect(hadNoReceiver(new Error('it was not confirmed', { cause: new NoRespondersError('ack') }))).toBe(
     false,
   );

@@ -6,8 +6,8 @@ import type { WatchEvent } from '../../../workloads/watch.ts';
 import { subscriberOn, WAIT_MS, watchClientOn } from '../watch-client.ts';
 
 /**
- * The interval, in nanoseconds, that triggers the seeded bug `confirms-on-arrival`. If a watcher has confirmed nothing
- * for this long, its replication slot confirms all events that have arrived.
+ * The status interval of the seeded bug `confirms-on-arrival`, in nanoseconds. If a watcher has confirmed nothing for
+ * this long, the bug makes its replication slot confirm every event that has arrived.
  */
 const STATUS_INTERVAL = 2e9;
 /**
@@ -62,8 +62,8 @@ const slots = watchClientOn<Position>((connection) => {
 });
 
 /**
- * A client for a stream with subscriptions. Its two seeded bugs affect only a subscription that has not yet received
- * anything when its connection breaks.
+ * A client for a stream with subscriptions. Its two seeded bugs are triggered only if a subscription loses its
+ * connection before it has received any event.
  */
 const subscriptions = subscriberOn((connection) => {
   const { time, settings } = connection;

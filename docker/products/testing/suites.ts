@@ -9,7 +9,7 @@ export type Suite = readonly [name: string, tests: (runtime: Runtime) => void, u
  * Declares the test suites of the products. They start in the given order, and `maxConcurrency` of them run at a time.
  * The tests within a suite run sequentially. To select one suite, use a filter such as `-t 'etcd on'`.
  *
- * @param unavailable The reason for skipping all suites, or an empty string.
+ * @param unavailable The reason for skipping all suites, or an empty string to run them.
  */
 export function describeProducts(
   makeRuntime: () => Runtime,
@@ -32,8 +32,8 @@ export const has = (name: string): boolean =>
   name.startsWith('/') ? existsSync(name) : commandPath(name) !== undefined;
 
 /**
- * Returns a suffix for the title of tests that need these programs or paths. It names the missing ones, and is empty if
- * all are present.
+ * Returns a suffix for the title of a test that needs the given programs or paths. The suffix lists the missing ones,
+ * and is empty if all are present.
  */
 export function needs(...names: readonly string[]): string {
   const missing = names.filter((name) => !has(name));

@@ -10,8 +10,8 @@ import uniqueIds from '../../../workloads/unique-ids.ts';
 import { invocation, type RealTestCluster } from '../../../harness/provision/testing/test-cluster.ts';
 
 /**
- * Defines tests that use the product's clients for every data type through several nodes. Set `hasQueue` to false if
- * the product has no client for `queue`.
+ * Defines tests that exercise the product's client for every data type, connecting to several different nodes. Set
+ * `hasQueue` to false if the product has no client for the workload `queue`.
  */
 export function testWorkloads(product: RealTestCluster, { hasQueue = true } = {}): void {
   const last = () => (product.nodes.at(-1) as Node).name;

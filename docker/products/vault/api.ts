@@ -15,8 +15,8 @@ export const VAULT: HttpProduct = {
 };
 
 /**
- * A client for the secrets in Vault's key-value engine (version 2). It talks to the client's own node. If that node is
- * a standby, it forwards the requests to the active node.
+ * A client for the secrets in Vault's key-value engine (version 2). All requests go to the node that the connection
+ * specifies. A standby node forwards them to the active node.
  */
 export class Secrets extends HttpApi {
   readonly #confirms: boolean;

@@ -8,8 +8,8 @@ import protocol from './basic-paxos.ts';
 import type { Ballot } from './messages.ts';
 
 /**
- * Returns the ballots that one node uses in each of its incarnations. The node runs several proposals at once, and is
- * killed after each of the given uptimes.
+ * Returns the ballots that one node uses in each of its incarnations. The node runs several proposals at once.
+ * `uptimesMs` gives the time for which each incarnation runs before it is killed.
  */
 async function ballotsPerStart(seed: number, uptimesMs: readonly number[]): Promise<readonly string[][]> {
   const timeline = new Timeline();

@@ -91,7 +91,7 @@ test.each(['push', 'pull', 'push-pull'])(
       // at a random time.
       expect(rounds).toBeLessThan(1.5 * (Math.log2(n) + Math.log(n)) + 2);
     }
-    // Twenty times as many nodes must need less than five times as many rounds.
+    // A cluster that is twenty times as large must need fewer than five times as many rounds.
     expect(seen.get(100)?.rounds).toBeLessThan(5 * (seen.get(5)?.rounds ?? 0) + 1);
   },
 );

@@ -36,7 +36,7 @@ test('a repeated migration does not delete a slot that has returned since', asyn
   await expect.poll(() => replies.length).toBe(2);
   replies[1]?.();
   await second;
-  // In the next epoch, n1 owns the slot again. Only then does the confirmation of the first transfer arrive.
+  // In the next epoch, n1 owns the slot again. The delayed confirmation of the first transfer arrives only after that.
   await store.importSlots({ ...(sent[0] as SlotTransfer), epoch: 3 }, 'n2');
   replies[0]?.();
   await first;

@@ -26,8 +26,8 @@ test('commands after a gap are applied when a snapshot closes the gap', async ()
   const learner = newLearner();
   learner.learn(4, write(4));
   learner.install({ slots: 3, state: source.stateMachine.save() });
-  // The snapshot covers slots 1 to 3, so slot 4 must now be applied immediately. Reads are waiting for it, and the
-  // learner might never be told again that it was chosen.
+  // The snapshot covers slots 1 to 3, so slot 4 must now be applied immediately. Reads are waiting for slot 4, and the
+  // learner might never be notified of it again.
   expect(learner.applied).toBe(4);
   expect(learner.stateMachine.read('x')).toBe(4);
   await learner.waitUntilApplied(4);

@@ -4,8 +4,8 @@ import { EMPTY, type Copy } from './copy.ts';
 import { addVersion, vectorClocks } from './vector-clocks.ts';
 
 /**
- * The complete history that a vector clock summarizes: all events that a copy knows about, and the subset that has not
- * been superseded.
+ * The complete history that a vector clock summarizes. `known` holds all events that a replica has seen, and `current`
+ * holds the events that have not been superseded.
  */
 interface EventHistory {
   readonly known: ReadonlySet<number>;
@@ -15,8 +15,8 @@ interface EventHistory {
 const REPLICAS = 3;
 const replica = integer({ min: 0, max: REPLICAS - 1 });
 /**
- * Generates a step of the replica `replicaIndex`. It either writes a new version for a client that has read from the
- * replica `sourceIndex`, or merges the copy of the replica `sourceIndex` into its own.
+ * Generates an action for the replica `replicaIndex`. The replica either writes a new version on behalf of a client
+ * that has read from the replica `sourceIndex`, or merges the data of `sourceIndex` into its own.
  */
 const step = record({
   does: integer({ min: 0, max: 2 }).map((n) => (n === 0 ? ('write' as const) : ('merge' as const))),

@@ -74,8 +74,8 @@ test('synchronous writes block while a backup is down, until the view service re
   expect(outages['async, a backup']).toBeLessThan(60);
   expect(outages['sync, the primary']).toBeGreaterThan(300);
   expect(outages['sync, the primary']).toBeLessThan(1_500);
-  // A synchronous primary needs no lease, so it keeps working without the view service. An asynchronous primary must
-  // stop.
+  // With synchronous replication, the primary needs no lease, so it keeps working without the view service. With
+  // asynchronous replication, the primary must stop.
   expect(outages['sync, the view service']).toBeLessThan(60);
   expect(outages['async, the view service']).toBeGreaterThan(3_000);
 });

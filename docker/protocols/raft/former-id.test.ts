@@ -7,8 +7,8 @@ import { World } from '../../../harness/kit/sim/world.ts';
 import protocol from './raft.ts';
 
 /**
- * Simulates a leader that has added n2 back to the cluster under the server id 7. The leader sends n2 a snapshot in
- * which the only voter is n2 with the server id `id`, and then goes silent. Returns n2's role two seconds later.
+ * Simulates a leader that has re-added n2 to the cluster under the server id 7. The leader sends n2 a snapshot in which
+ * the only voter is n2 with the server id `id`, and then sends nothing more. Returns n2's role two seconds later.
  */
 async function roleAfterSnapshotWith(id: number): Promise<string | undefined> {
   const configuration = { number: 3, servers: [{ node: 'n2', id, role: 'voter' }] };

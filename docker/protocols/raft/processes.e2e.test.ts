@@ -24,7 +24,7 @@ test.skipIf(!linux)(
     const second = await leader(nodes);
     expect(second).not.toBe(first);
 
-    // From here on, a majority needs the restarted node and the data on its disk.
+    // From here on, there is no majority without the restarted node, so the cluster depends on the data on its disk.
     nodes.start(first);
     await nodes.ready(first);
     while ((await nodes.ask(first, 'register.read')).value !== 102) await sleep(20);

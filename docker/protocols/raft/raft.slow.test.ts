@@ -4,7 +4,9 @@ import { bugs, type Bug } from './bugs.ts';
 import protocol from './raft.ts';
 import { swarm } from './testing/swarm.ts';
 
-/** The options that some bugs need in order to have any effect. */
+/**
+ * Some seeded bugs have an effect only with certain options. This table maps each of them to the options that it needs.
+ */
 const needs: Partial<Record<Bug, Readonly<Record<string, string>>>> = {
   'counts-sent': { pipeline: '8' },
   'transfer-without-vote': { transfer: '1000' },
@@ -27,8 +29,9 @@ describe('with random faults, in the simulation', () => {
   );
 
   /**
-   * These bugs require membership changes, a scenario, or a crash at a specific moment. They are covered by
-   * `safety.slow.test.ts`, by the test below, and by the reproductions in `seeded-bugs.ts`.
+   * The bugs that random faults alone do not reveal, because they require membership changes, a scenario, or a crash at
+   * a specific moment. They are covered by `safety.slow.test.ts`, by the test below, and by the reproductions in
+   * `seeded-bugs.ts`.
    */
   const notByRandomFaults: readonly Bug[] = [
     'early-change',

@@ -7,12 +7,12 @@ import protocol from './raft.ts';
 
 interface SafetyReport {
   readonly leaders: number;
-  /** The number of terms with more than one leader, which election safety (figure 3 of the Raft paper) forbids. */
+  /** How many terms had more than one leader. Each is a violation of election safety (figure 3 of the Raft paper). */
   readonly contested: number;
   readonly entries: number;
-  /** The number of log indexes with two different entries of the same term, which log matching forbids. */
+  /** How many log indexes held two different entries with the same term. Each is a violation of log matching. */
   readonly mismatched: number;
-  /** The number of log indexes with committed entries of different terms, which state machine safety forbids. */
+  /** How many log indexes held committed entries with different terms. Each is a violation of state machine safety. */
   readonly overwritten: number;
   /** The number of configurations that leaders have sent. */
   readonly configurations: number;

@@ -17,8 +17,8 @@ interface GroupResult {
   readonly firstMs: number;
   readonly lastMs: number;
   /**
-   * The number of datagrams per node and period in the ten seconds before the crash. `wrong` is the fraction of
-   * responses in that time that omit a live member.
+   * The number of datagrams per node per protocol period, measured over the ten seconds before the crash. `wrong` is
+   * the fraction of live members that were missing from the nodes' member lists during that time.
    */
   readonly load: number;
   readonly wrong: number;

@@ -15,8 +15,8 @@ const at =
     step.does === 'call' && step.name === name && step.to === to ? when : undefined;
 
 /**
- * The points at which the coordinator crashes for five seconds, each with the decision that n2 and n3 reach long before
- * it restarts.
+ * Test cases in which the coordinator crashes and stays down for five seconds. Each gives the crash point, and the
+ * decision that n2 and n3 reach long before the coordinator restarts.
  */
 const crashPoints: Record<string, { readonly crashPoint: CrashPoint; readonly decision: string }> = {
   'before the first vote request': { crashPoint: at('vote', 'n2', 'crash'), decision: 'unknown' },

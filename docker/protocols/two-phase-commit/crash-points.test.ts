@@ -6,8 +6,8 @@ import protocol from './two-phase-commit.ts';
 const make = protocol({ options: {}, bug: undefined }) as unknown as MakeNode<Messages, Messages>;
 
 /**
- * The points at which the coordinator crashes for five seconds, each with the decisions of n2 and n3 and how long they
- * stay blocked.
+ * Test cases in which the coordinator crashes and stays down for five seconds. Each gives the crash point, the
+ * decisions of n2 and n3, and how long these two nodes stay blocked.
  */
 const crashPoints: Record<
   string,

@@ -84,8 +84,8 @@ test('after a crash the history is in one of its earlier states, with a matching
           const keep = history.txns[Math.max(0, history.txns.length - by)]?.zxid ?? history.last;
           epoch++;
           const length = lengthUpTo(history, keep);
-          // `adopt` writes the truncation and the append as separate records, so the truncated history is also a state
-          // that a crash may leave behind.
+          // `adopt` writes the truncation and the append as separate records, so a crash between the two may leave the
+          // truncated history on disk.
           states.push({ base: history.base, txns: history.txns.slice(0, length) });
           history.adopt({ after: keep, txns: [txn([epoch, 1])] });
         }

@@ -5,7 +5,10 @@ import type { Bug } from './bugs.ts';
 import { isLater, ZERO_ZXID, type Zxid } from './messages.ts';
 import { observedZab } from './zab.ts';
 
-/** The size of a run, and the number of violations of each guarantee in §III of the Zab paper. */
+/**
+ * How many transactions a run broadcast and delivered, and how often it violated each guarantee in §III of the Zab
+ * paper.
+ */
 interface OrderReport {
   readonly broadcast: number;
   readonly delivered: number;
@@ -13,7 +16,8 @@ interface OrderReport {
   /** Violations of integrity: a transaction was delivered without having been broadcast, or with different content. */
   readonly invented: number;
   /**
-   * Violations of total order and agreement: two servers delivered different transactions after the same transaction.
+   * Violations of total order and agreement: two servers delivered the same transaction, but followed it with different
+   * ones.
    */
   readonly disagreeing: number;
   /**
@@ -21,8 +25,8 @@ interface OrderReport {
    */
   readonly outOfOrder: number;
   /**
-   * Violations of primary integrity: a primary began to broadcast before it had delivered every transaction of earlier
-   * epochs that is ever delivered.
+   * Violations of primary integrity: a primary began to broadcast too early. It must first deliver every transaction
+   * from an earlier epoch that any server ever delivers.
    */
   readonly premature: number;
 }

@@ -34,8 +34,8 @@ test('an invariant sees all calls so far, and only the outcomes that were known 
       const expected = new Map<number, string>();
       const begins = position % (steps.length + 1);
       let view = log.viewFromNow(undefined);
-      // Each step is the number of a call. The call begins when its number first appears, and ends when the number
-      // appears again.
+      // Each element of `steps` identifies a call. The call begins at the first occurrence of its number, and ends at
+      // the second.
       for (const [i, call] of [...steps, undefined].entries()) {
         if (i === begins) view = log.viewFromNow(undefined);
         if (call === undefined) break;

@@ -4,8 +4,8 @@ import { ClientSession } from '../../drive/sessions.ts';
 import { ProgramClient } from './client.ts';
 
 /**
- * Returns the session after a client program has acknowledged a write with the given additional fields. If the program
- * uses tokens, `token` is the session's previous token.
+ * Runs a client program that acknowledges a write, adding `fields` to its response, and returns the resulting session.
+ * If the program uses session tokens, `token` is the session's token before the write.
  */
 async function sessionAfter(fields: object, token?: unknown) {
   const replies = [{ type: 'init_ok' }, { type: 'write_ok', ...fields }].map((body, i) =>

@@ -14,8 +14,8 @@ import { ProcessClocks } from './process-clocks.ts';
 import { testFolder } from '../../support/testing/test-folder.ts';
 
 /**
- * The number of times that we change the clocks of a program that reads the time continuously. Use 1000 for a thorough
- * test.
+ * How many times to change the clocks while the test program reads the time continuously. Set LABRYS_STRESS to 1000 for
+ * a thorough test.
  */
 const changes = Number(process.env['LABRYS_STRESS'] ?? 40);
 

@@ -73,7 +73,8 @@ test('a process that keeps the old segment too long sees a step back exactly if 
       const after = nextSegment(before, { rate: next, jumpMs }, at);
       const late = at + 50_000_000n;
       const [stayed, changed] = [clockAt(before, late), clockAt(after, late)];
-      // A slower clock normally falls behind the old segment, but a simultaneous jump forward may make up for that.
+      // A clock that is slowed down normally falls behind the time that it would have shown without the change.
+      // However, a simultaneous jump forward may make up for that.
       const asPredicted = stepsBack(before, after, at) ? jumpMs > 0 || changed <= stayed : changed >= stayed;
       expect(asPredicted).toBe(true);
     }),

@@ -273,8 +273,8 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
   });
 
   /**
-   * Returns the distinct results of 40 attempts. A result with a probability of one half is missed only once in 10¹²
-   * runs.
+   * Runs `attempt` 40 times, and returns its distinct results. If a result has a probability of one half, the chance of
+   * missing it is only one in 10¹².
    */
   async function outcomesOf(attempt: (path: string) => Promise<string>): Promise<string[]> {
     const outcomes = new Set<string>();
@@ -443,8 +443,8 @@ function text(): fc.Arbitrary<string> {
 }
 
 /**
- * Applies a step to a real directory. A write creates its file if it is missing, while other steps do nothing in that
- * case. The step `folder` creates a directory, or removes it if it exists.
+ * Applies a step to a real directory. If the target file is missing, a write creates it, and other steps do nothing.
+ * The step `folder` creates a directory, or removes it if it exists.
  */
 function apply(root: string, step: Exclude<Step, { does: 'crash' | 'mark-durable' }>): void {
   const path = join(root, step.name);

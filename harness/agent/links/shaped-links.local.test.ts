@@ -21,9 +21,9 @@ const traffic = new URL('testing/traffic.mjs', import.meta.url).pathname;
 const hasIpv6 = existsSync('/proc/sys/net/ipv6');
 
 /**
- * Returns the range that we accept for a random count, which extends six standard deviations on each side. A correct
- * shaper fails only once in half a billion runs. For delays, the tests check only that they are long enough, and a
- * benchmark measures their accuracy.
+ * Returns the acceptable range for a random count: six standard deviations on each side of the mean. A correct traffic
+ * shaper falls outside it only once in half a billion runs. For delays, the tests check only that they are long enough,
+ * and a benchmark measures their accuracy.
  */
 const expectedRange = (share: number, count: number): readonly [number, number] => {
   const spread = 6 * Math.sqrt(share * (1 - share) * count);

@@ -34,8 +34,8 @@ export const basePlan: Plan = {
 };
 
 /**
- * A plan without the final phase, which might otherwise replace all processes and sessions and move them to other
- * nodes.
+ * A plan without the final phase. Tests use it because that phase may replace all processes and sessions, and move them
+ * to other nodes.
  */
 export const withoutFinalPhase = { phases: basePlan.phases.slice(0, 1) };
 

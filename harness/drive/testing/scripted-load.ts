@@ -11,7 +11,7 @@ import { Triggers } from '../triggers.ts';
 import { SuspectNodes } from '../suspect-nodes.ts';
 import { virtualTime } from './virtual-time.ts';
 
-/** The objects through which a test can interact with a running load. */
+/** The objects through which a test can interact with a {@link Load} while it runs. */
 export interface ScriptContext {
   readonly load: Load;
   readonly time: Time;

@@ -24,7 +24,7 @@ function machine(time: Time) {
       methods[f](value as never, key) as ReturnType<(typeof methods)[F]>;
 }
 
-/** Locks that have neither fencing tokens nor leases, and that protect a resource which accepts every use. */
+/** Locks without fencing tokens or leases. The resource that they protect accepts every `use` operation. */
 const plainLocks = objectFor(lock, () => {
   const holders = new Map<Key, number>();
   return {
@@ -53,7 +53,7 @@ const numberedIds: ClientBinding = clientFor(uniqueIds, ({ node, time }) => {
 });
 const counters = new WeakMap<Time, Map<string, number>>();
 
-/** For each node, the time in nanoseconds until which it stays silent. */
+/** For each node, the time in nanoseconds until which a `silence` operation keeps it unresponsive. */
 const silences = new WeakMap<Time, Map<string, number>>();
 
 /** Correct in-memory implementations of the workloads that {@link IN_MEMORY} does not cover. */
@@ -106,7 +106,7 @@ function atNodes(binding: ClientBinding): ClientBinding {
         );
         const owner =
           settings.bug === 'never-replicates' ? node.name : settings.bug === 'forgets' ? incarnation : '';
-        // `objectFor` keeps one object for each `Time`, so we give each owner its own copy of the time.
+        // `objectFor` keeps one object per `Time` instance, so we give each owner a separate copy of `time`.
         if (!times.has(owner)) times.set(owner, { ...time, now: () => time.now() });
         const object = await binding.open({ ...connection, time: times.get(owner) as Time });
         const result = await object[f]?.(call);

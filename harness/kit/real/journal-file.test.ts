@@ -38,7 +38,8 @@ test('a damaged end is cut off, and the records before it are kept', async () =>
         appendFileSync(file, noise);
         const whole = records.filter((_, i) => bytes(records.slice(0, i + 1)) <= length);
         await using second = await openJournalFile(journalFolder);
-        // The random bytes may happen to restore the truncated data, but they cannot add new records.
+        // The appended random bytes may happen to match the truncated data, but they must never be read as a record
+        // that was not written.
         expect(second.records.slice(0, whole.length)).toEqual(whole);
         expect(records.slice(0, second.records.length)).toEqual(second.records);
         second.write('after');

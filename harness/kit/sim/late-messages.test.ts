@@ -5,7 +5,10 @@ import { Timeline } from '../../simulation/timeline.ts';
 import type { Host } from '../kit.ts';
 import { World } from './world.ts';
 
-/** Simulates two nodes. `send` calls the second node from the first, and the result lists the numbers that arrived. */
+/**
+ * Simulates two nodes, and returns the numbers that the second node received. `act` uses `send` to send a number from
+ * the first node to the second.
+ */
 async function withCalls(
   act: (
     world: World,

@@ -115,7 +115,8 @@ test('a node crashes if a timer throws or a promise is rejected, and its report 
   await withCluster(
     async (_, [n1, n2, n3], time) => {
       await Promise.all([ask(n1, 'timer'), ask(n2, 'promise')]);
-      // The simulation notices unhandled rejections only after a fixed number of events.
+      // The simulation checks for unhandled rejections only after a fixed number of events, so we generate enough
+      // events.
       for (let i = 0; i < 1100; i++) await time.sleep(1);
       expect(await Promise.all([n1, n2, n3].map((node) => node.state()))).toEqual([
         'dead',

@@ -1,15 +1,15 @@
 import type { GivenOptions } from '../../plan/test-options.ts';
 
 /**
- * A catalog of a protocol's seeded bugs and of the known flaws of its correct version, each with the smallest trial
- * that reproduces it. The catalog also lists trials that the correct protocol must pass. `npm run calibrate` runs them
- * all.
+ * A catalog of a protocol's seeded bugs, and of the known flaws that the protocol has even when it is implemented
+ * correctly. Each entry gives the smallest trial (test configuration) that reproduces the problem. The catalog also
+ * lists trials that the correct protocol must pass. `npm run calibrate` runs them all.
  */
 export interface BugCatalog<Bug extends string = string> {
   readonly bugs: Readonly<Record<Bug, Reproduction>>;
   /**
-   * The flaws of the correct protocol that are described in the literature. Each entry gives the violation and the
-   * conditions under which it occurs.
+   * The flaws that the protocol has even without a seeded bug, as described in the literature. Each entry gives the
+   * violation and the conditions under which it occurs.
    */
   readonly flaws?: Readonly<Record<string, Reproduction & { readonly about: string }>>;
   /** Trials in which the checker must not report a violation. */
@@ -17,8 +17,9 @@ export interface BugCatalog<Bug extends string = string> {
 }
 
 /**
- * The equivalent of a {@link BugCatalog} for a real product, which has no seeded bugs. Each weak configuration must be
- * caught, and the strong configurations must pass. `npm run calibrate -- --products` runs them on real nodes.
+ * The equivalent of a {@link BugCatalog} for a real product, which has no seeded bugs. Labrys must find a violation in
+ * each weak configuration, and the strong configurations must pass. `npm run calibrate -- --products` runs them on real
+ * nodes.
  */
 export type ProductCatalog = Omit<BugCatalog<never>, 'bugs'>;
 

@@ -8,7 +8,10 @@ export function countCall(session: ProtocolSession): number {
   return (session.token = Number(session.token ?? 0) + 1);
 }
 
-/** A protocol that stores nothing. Each read returns its own position among the calls of its session. */
+/**
+ * A protocol that stores nothing. Each read returns the number of calls that its session has made, including the read
+ * itself.
+ */
 const counting: Protocol = () => () => ({
   start() {},
   peer: {},

@@ -7,12 +7,16 @@ import { World } from '../sim/world.ts';
 
 export interface RandomFaults {
   readonly seed: number;
-  /** Creates a node each time it starts. Tests wrap the host here in order to observe the node. */
+  /**
+   * Creates a node's protocol instance each time the node starts. Tests can wrap the host here in order to observe the
+   * node.
+   */
   readonly make: MakeNode<Messages, Messages>;
   /** Whether writes are sent to the leader or to a random node. */
   readonly writeTo: 'leader' | 'anyone';
   /**
-   * Chooses an administrative operation and its input. It accompanies every fourth write, and goes to the same node.
+   * Chooses an administrative operation and its input. One such operation is sent along with every fourth write, to the
+   * same node.
    */
   readonly adminOperation?: (
     random: Random,
@@ -24,8 +28,9 @@ const NODES = ['n1', 'n2', 'n3', 'n4', 'n5'];
 const SECONDS = 20;
 
 /**
- * Runs five simulated nodes for 20 seconds under writes, crashes and partitions. The faults usually hit the leader,
- * either alone or together with one other node. This function is for tests that observe the internal state of nodes.
+ * Runs five simulated nodes for 20 seconds, while writing to them and injecting crashes and partitions. The faults
+ * usually hit the leader, either alone or together with one other node. This function is for tests that observe the
+ * internal state of nodes.
  */
 export async function injectRandomFaults({
   seed,

@@ -6,8 +6,8 @@ import { simulatedTrial, type TrialResult } from './simulated-trial.ts';
 /** The number of seeds to try for each reproduction. At least one of them must show the bug. */
 const SEEDS = 12;
 /**
- * The duration of a trial that does not specify its own `time`. It is shorter than the usual minute, because several
- * short runs with different seeds find the same bugs at half the cost.
+ * The duration of a trial that does not specify its own `time`. It is shorter than the usual one minute, because
+ * several short runs with different seeds find the same bugs at half the cost.
  */
 const SHORT_TIME = '20s';
 /**

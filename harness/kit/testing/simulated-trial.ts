@@ -17,7 +17,7 @@ export interface TrialResult {
   readonly verdicts: readonly Verdict[];
   /** The distinct kinds of anomaly that the workload's checkers found. */
   readonly kinds: readonly string[];
-  /** The evidence that the run would need for the verdict `pass`, but does not have. */
+  /** The requirements for a `pass` verdict that the run did not meet. */
   readonly missingEvidence: readonly string[];
   /** The kinds of violation that were detected while the test ran, rather than by checking the history. */
   readonly violations: readonly string[];

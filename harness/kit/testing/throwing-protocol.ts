@@ -10,8 +10,8 @@ type Method = (input: unknown, caller: string | number) => unknown;
 const SHARE = 0.01;
 
 /**
- * The example protocol, modified so that its methods randomly throw plain errors at every possible point. This does not
- * make it any less correct.
+ * The example protocol, modified so that its methods randomly throw plain errors at every possible point. The protocol
+ * remains correct despite these errors.
  */
 const throwing: Protocol = (settings) => (host) => {
   const node = (primaryBackup as unknown as Protocol)(settings)(host);

@@ -14,9 +14,9 @@ const entry: KnownViolation = { signature: 'kv/set/lost', reason: 'by design', u
 const nightName = (n: number) => `2026-10-${String(n).padStart(2, '0')}T02-00-00`;
 
 /**
- * Builds the nightly runs of one test, with one word per night and one letter per run. `p` passed, `l` showed the known
- * violation, `n` showed a different violation, `b` showed both, and `c` could not run. A capital letter is a run that
- * repeats the last seed that showed the known violation.
+ * Builds the nightly results of one test from a string. Each word is a night, and each letter is a run: `p` passed, `l`
+ * showed the known violation, `n` showed a different violation, `b` showed both, and `c` could not run. A capital
+ * letter means that the run reused the most recent seed that showed the known violation.
  */
 function campaign(words: string, known: readonly KnownViolation[] = [entry]) {
   const shown: Readonly<Record<string, readonly string[]>> = {
@@ -58,7 +58,7 @@ test.each<readonly [nights: string, change: Change['kind'] | undefined, state: K
   ['p b', 'new', 'shown'],
   ['l n', 'new', 'absent'],
   ['l p', undefined, 'absent'],
-  // The violation counts as fixed only after its own seed and ten new seeds have passed.
+  // The violation counts as fixed only after the seed that showed it and ten new seeds have passed.
   ['l ppppp ppppp', undefined, 'absent'],
   ['l pppppppppPPP', undefined, 'absent'],
   ['l ppppppppppP', 'fixed', 'fixed'],

@@ -19,9 +19,10 @@ function expand(run: string): string[] {
 }
 
 /**
- * Builds trend lines from one string per nightly run. A run such as `A1` consists of its signatures and then its seed.
- * Instead of signatures it can have `p` (pass), `u` (undecided) or `c` (could not run). `p10-19` stands for ten runs,
- * and `'` marks a run of a second test. Night 2 has the commit `2222222`, and so on.
+ * Builds trend lines from one string per night. Each word in a string is a run. In a word such as `A1`, the capital
+ * letters are the signatures of the run's violations, and the number is its seed. A run without a violation starts with
+ * `p` (pass), `u` (undecided) or `c` (could not run). `p10-19` stands for ten runs, and `'` marks a run of a second
+ * test. Night 2 has the commit `2222222`, and so on.
  */
 const linesOf = (nights: readonly string[]): TrendLine[] =>
   nights.flatMap((runs, n) =>
@@ -59,7 +60,7 @@ test.each([
   // enough, however often it passes.
   [['A1', 'p1 p1 p1 p1 p1 p1 p1 p1 p1 p1 p1'], 'A new 0-0'],
   [['A1', 'c1 p10-99'], 'A new 0-0'],
-  // Each seed counts only once, and not at all if it also passed while the bug was present.
+  // A passing seed counts toward a fix only once. It does not count at all if it also passed while the bug was present.
   [['A1', 'p1 p10-18', 'p10-18'], 'A new 0-0'],
   [['p0 A1', 'p0-10'], 'A new 0-1'],
   // Runs without a verdict prove nothing.
@@ -72,15 +73,16 @@ test.each([
   // as fixed.
   [['A1', 'p2-7', 'A8', 'p8 p10-28'], 'A again 2-0'],
   [['A1', 'p2-7', 'A8', 'p8 p10-29'], 'A fixed 3-20'],
-  // Repeated runs of the seed that shows the violation do not make the violation seem more common, which would reduce
-  // the number of passes needed for a fix.
+  // Rerunning the failing seed must not make the violation seem more common. Otherwise, too few passes would be
+  // required before it counts as fixed.
   [['A1', 'p2 A1', 'p3 A1', 'p4 A1', 'p1 p10-28'], 'A again 3-1'],
-  // The nights that pass between a fix and a regression do not make the violation seem rarer, which would increase the
-  // number of passes needed for the next fix.
+  // Passing runs between a fix and a regression must not make the violation seem rarer. Otherwise, too many passes
+  // would be required before it counts as fixed again.
   [['A1', 'p1 p10-19', 'p20-99', 'A4', 'p4 p100-109'], 'A fixed 4-10'],
   [["A1 A1'", "p1 p10-19 c1'"], 'A new 0-0'],
   [["A1 A1'", "p1 p10-19 c1'", "p1' p10-19'"], 'A fixed 2-10'],
-  // Two tests showed the violation. The second is no longer run, so the passes of the first are enough for a fix.
+  // Two tests showed the violation. The second test is no longer run, so the violation counts as fixed once the first
+  // test has passed often enough.
   [["A1 A1'", 'p1 p10-19'], 'A fixed 1-10'],
 ])('after the nights %j: %s', (nights, expected) => {
   expect(kinds(linesOf(nights))).toBe(expected);
@@ -152,18 +154,19 @@ test('a bug that an edit has only moved to other seeds is rarely called fixed, h
       return campaignOf([{ ...found, searched }, second]).states[0]?.kind === 'fixed';
     }).length / 200;
   expect(wronglyFixed(10)).toBeLessThan(0.03);
-  // If only a single test has shown the violation, theory predicts that it is wrongly declared fixed in one case out of
-  // six.
+  // If only a single test has ever shown the violation, the theoretical probability of wrongly declaring it fixed is
+  // one in six.
   expect(wronglyFixed(1000)).toBeLessThan(0.25);
 });
 
 test.each([
   [['p1', 'p2', 'A3'], '1111111..2222222'],
   [['p1', 'A2', 'c3', 'A4'], '0000000..1111111'],
-  // A nightly run with a violation cannot serve as the last good commit, even if one of its seeds passed.
+  // If a nightly run found a violation, its commit cannot be the last good commit, even if one of its seeds passed.
   [['p1', 'A2 p3', 'p4 A2'], '0000000..1111111'],
   // The violation disappears and returns. In the first case, too few seeds passed in between for it to count as fixed,
-  // so the original range applies. In the second case, it was fixed, so the range is new.
+  // so the range of suspect commits is unchanged. In the second case, it counted as fixed, so its return gets a new
+  // range.
   [['p1', 'A2', 'p3 p2', 'A4'], '0000000..1111111'],
   [['p1', 'A2', 'p2 p10-19', 'A4'], '2222222..3333333'],
   // Any of these commits may have introduced the violation B.

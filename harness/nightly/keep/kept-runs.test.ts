@@ -15,8 +15,9 @@ const NOW = Date.UTC(2026, 0, 20, 12);
 const planned = { tests: [], known: [] };
 
 /**
- * Creates a results directory with one run per day, starting on 2026-01-10. Each run takes a little more than 100 kB.
- * The letter `p` is a pass, `s` is a run that found a seeded bug, and other letters are signatures.
+ * Creates a results directory with one run per day, starting on 2026-01-10. Each run occupies a little more than 100
+ * kB. In `letters`, `p` is a pass, `s` is a run that found a seeded bug, and any other letter is the signature of a
+ * violation.
  */
 async function folderWith(letters: string) {
   const folder = mkdtempDisposableSync(join(tmpdir(), 'labrys-keep-'));
@@ -44,7 +45,7 @@ async function folderWith(letters: string) {
   const print = (line: string): void => void printed.push(line);
   const record = await NightRecord.begin(folder.path, 'tonight', planned, print);
   const path = (i: number, file = ''): string => join(folder.path, lines[i]?.run ?? '', file);
-  /** Applies the retention limits. Returns the letters, with a dot in place of each run whose directory was removed. */
+  /** Applies the retention limits. Returns `letters`, with a dot in place of each run whose directory was removed. */
   const keep = async (limits: string): Promise<string> => {
     await new KeptRuns(record, parseKeep(limits), print).makeRoom(new Set(), NOW);
     return [...letters].map((letter, i) => (existsSync(path(i)) ? letter : '.')).join('');
@@ -145,8 +146,7 @@ test('the pass of the last good night stays, although other seeds have passed si
     run: `${i}`,
     night: `T${i >> 1}`,
   }));
-  // Run 4, a violation, has been deleted, but the night to which it belongs must still not count as the last good
-  // night.
+  // Run 4 found a violation and has since been deleted. Its night must still not count as the last good night.
   expect([...evidenceOf(lines.toSpliced(4, 1), 'tonight', lines)].toSorted()).toEqual(['1', '2', '6']);
 });
 

@@ -20,8 +20,9 @@ import {
 const [, base] = madeNights(1, 2) as [TrendLine, TrendLine];
 
 /**
- * Generates the nightly history of a test, as stretches of nights in which its seeds have the same verdicts. A stretch
- * without verdicts means that the test did not run. Different tests share the same signatures.
+ * Generates the nightly results of a test, as a list of stretches of consecutive nights. Within a stretch, every night
+ * has the same verdicts. A stretch without verdicts means that the test did not run. Different tests use the same
+ * signatures for their violations.
  */
 const stretches = fc.array(
   fc.record({

@@ -46,8 +46,8 @@ const notices = (letters: string, more?: Partial<TrendLine>) =>
   noticesOf(campaignOf(linesOf(letters, more)), addresses);
 const ignore = (): void => {};
 /**
- * Extracts the kinds of change from a headline, such as `new` from `1 new`, and joins them with `+`. Only changes with
- * a count of 1, and `could not run`, are recognized. If there are none, it returns the whole headline.
+ * Extracts the kinds of change from a headline, such as `new` from `1 new`, and joins them with `+`. It recognizes only
+ * `could not run` and changes with a count of 1. If it finds neither, it returns the whole headline.
  */
 const kindIn = (headline: string): string =>
   headline.match(/(?<=\b1 )(new|fixed|recurring)|could not run/g)?.join('+') ?? headline;

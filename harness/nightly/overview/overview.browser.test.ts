@@ -33,8 +33,8 @@ test.skipIf(noChromium)(`sixty nights can be filtered, and opened by keyboard${u
   await page.getByLabel('Search runs').fill('REDIS stale');
   expect(await shown()).toBe(1);
 
-  // The focus moves from the search field to the table, then to the squares for redis, and then to the squares for
-  // etcd.
+  // Tab moves the focus from the search field to the table, then to the row of result squares for redis, and then to
+  // the row for etcd.
   await page.getByLabel('Search tests').focus();
   for (const key of ['Tab', 'Tab', 'Tab', 'Home', ...Array<string>(15).fill('ArrowRight'), 'Enter'])
     await page.keyboard.press(key);

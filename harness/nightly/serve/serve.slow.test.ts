@@ -88,10 +88,10 @@ test('every response has a content security policy that allows only scripts of t
   expect(await policyOf('/')).toMatch(/^default-src 'none'; style-src 'sha256-/);
   for (const path of ['/pass/history.jsonl', '/no-such-run/'])
     expect(await policyOf(path)).toBe("default-src 'none'; frame-ancestors 'none'");
-  // An injected script has a different hash, so the unchanged policy blocks it.
+  // An injected script has a different hash, so the content security policy, which stays the same, blocks it.
   await writeFile(report, original.replace('</body>', '<script>alert(1)</script></body>'));
   expect(await policyOf('/pass/index.html')).toBe(policy);
-  // A report that does not have this version's security policy is regenerated.
+  // A report is regenerated if it does not have the content security policy of the current Labrys version.
   await writeFile(report, '<!doctype html><script>alert(1)</script>');
   const again = await server.get('/pass/index.html');
   expect(await again.text()).toBe(original);

@@ -3,8 +3,8 @@ import { trendLine, type TrendLine } from '../../report/trend/trend.ts';
 import * as samples from '../../report/testing/runs.ts';
 
 /**
- * Returns the trend fields of a simulated test for which a nightly run searched `count` seeds, starting at `first`, and
- * found no violation.
+ * Returns the fields of a trend line that describe a search without a violation. The search covered `count` seeds of a
+ * simulated test, starting at `first`.
  */
 export const searchedSeeds = (first: number, count: number): Partial<TrendLine> => ({
   simulatedTests: 1,
@@ -51,7 +51,7 @@ export function madeNights(nights: number, tests: number): TrendLine[] {
       system,
       workload,
       seed,
-      // Three nightly runs that search this many seeds are enough to confirm a fix.
+      // At 20 seeds per night, three nightly runs are enough to confirm a fix.
       ...(number === 1 && !isViolation && searchedSeeds(100 * i, 20)),
       ...(number === 0 && { bug: 'stale-read' }),
       signatures: isViolation ? [`${system}/${workload}/linearizable/stale read`] : [],

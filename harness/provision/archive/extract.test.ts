@@ -124,7 +124,7 @@ test('extraction stops at the limits, and the error names the one exceeded', asy
   await expect(extractWithin(files(2, 'x'.repeat(2 ** 20)), 9, 2 ** 20)).rejects.toThrow(
     'it contains more than 1 MiB',
   );
-  // The copies that replace hard links count toward the limit too.
+  // Hard links are extracted as copies, and these copies also count toward the size limit.
   rmSync(folder, { recursive: true });
   mkdirSync(folder);
   const twice: TestEntry[] = [

@@ -16,8 +16,8 @@ describe.skipIf(cluster === undefined)(`kubernetes${unless}`, () => {
 });
 
 /**
- * Lists what this process's runs have created: their pods with running containers, and their namespaces that are not
- * already being deleted.
+ * Lists the Kubernetes resources that runs in this process have created. It includes the pods that have running
+ * containers, and the namespaces that are not already being deleted.
  */
 async function inventory(): Promise<string[]> {
   const { core } = cluster as KubernetesCluster; // Without a cluster, all tests are skipped.

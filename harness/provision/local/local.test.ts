@@ -13,8 +13,8 @@ import { localMaintenance } from './maintenance.ts';
 import { unlessInside } from './testing/test-environment.ts';
 import { ownTemporaryFolder } from '../../support/testing/test-folder.ts';
 
-// Runs are registered in the temporary directory. We use a separate one, so that the inventory does not include the
-// runs of concurrent tests.
+// Labrys registers its runs in the temporary directory. We use a private temporary directory, so that `inventory` does
+// not list the runs of concurrent tests.
 const scratch = ownTemporaryFolder();
 
 describe.skipIf(!unlessInside.here)(`local${unlessInside.reason}`, () => {

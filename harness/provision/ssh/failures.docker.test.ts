@@ -31,8 +31,8 @@ describe.skipIf(!engine)(`ssh${unless}`, () => {
   });
 
   /**
-   * Returns the first machine. `withSettings` builds a configuration that has only this machine, with some settings
-   * changed.
+   * Returns the first machine. The function `withSettings` below builds a configuration with only this machine, and
+   * overrides some of its settings.
    */
   const first = (): SshHost => environment.config.hosts[0] as SshHost;
   const withSettings = (settings: Partial<SshConfig>, host: Partial<SshHost> = {}): SshConfig => ({
@@ -186,7 +186,8 @@ describe.skipIf(!engine)(`ssh${unless}`, () => {
     await once(harness.stdout, 'data');
     harness.kill('SIGKILL');
     await once(harness, 'exit');
-    // Kill the helper processes in an order that gives none of them a chance to clean up when it sees another one exit.
+    // Kill the processes that Labrys started on the machine. The order matters, because some of them would clean up if
+    // they saw another one exit first.
     for (const one of ['mount-disk.pl', 'agent/labfs', '^sh -c', 'agent/agent.pl'])
       await environment.inside(0, ['pkill', '-KILL', '-f', one]);
     await expect.poll(machineState).toMatch(/labrys[^]*table inet labrys[^]*disk fuse[^]*sleep/);

@@ -18,10 +18,7 @@ import { testFolder } from '../../support/testing/test-folder.ts';
 
 /** The differences between runtimes that the conformance suite needs to know about. */
 export interface ConformanceOptions {
-  /**
-   * The parts of a recipe that the runtime needs in addition to the suite's command, such as an image that contains
-   * perl-base.
-   */
+  /** Any recipe fields that the runtime needs besides the command, such as an image that contains perl-base. */
   readonly recipe?: Omit<Recipe, 'command'>;
   /**
    * Lists everything on this machine that a run may have created, one item per line. After a cluster is disposed, the
@@ -423,8 +420,9 @@ export function runtimeConformance(
 }
 
 /**
- * On a slow machine, provisioning may succeed before the last node has exited. A real run would then notice the exit
- * while waiting for the node to become ready. This function creates the error that such a run would report.
+ * Waits for the last node to exit, and returns the error that a real run would report. On a slow machine, provisioning
+ * may succeed before that node has exited. A real run would then notice the exit while waiting for the node to become
+ * ready.
  */
 async function errorOfLastNode(cluster: Cluster): Promise<NodeError> {
   await using started = cluster;

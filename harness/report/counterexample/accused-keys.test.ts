@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { accusedKeys } from './accused-keys.ts';
 
 const anomaly = { kind: 'G2-item', operations: [0, 1], explanation: '' };
-/** Builds a transaction from steps such as `r a`, each of which gives a function and a key. */
+/** Builds a transaction from steps such as `r a` (read the key a) and `w b` (write the key b). */
 const transaction = (...steps: string[]) => ({ input: steps.map((step) => [...step.split(' '), null]) });
 
 test('the keys of a cycle are those on which its transactions conflict, unless it names one', () => {

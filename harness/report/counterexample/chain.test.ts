@@ -109,8 +109,8 @@ const violations = fc
     }),
   )
   .map(reportOf)
-  // Keep only violations whose proof has a causal chain. The report shows no chain for a read of a value that the
-  // reader's own node had already replaced.
+  // Keep only violations whose proof includes a chain of causal dependencies. The report shows no such chain if the
+  // reader's own node had already overwritten the value that was read.
   .filter(({ proof }) => proof !== undefined && proof.chain.length > 0);
 
 test('the figure has an arrow from each write to its reader and to the read that missed it, and no bars overlap', () => {
@@ -123,7 +123,7 @@ test('the figure has an arrow from each write to its reader and to the read that
           .map(([, from, to]) => `${from} ${to}`)
           .toSorted();
       const reads = proof.operations.filter(({ f, output }) => f === 'read' && output !== null);
-      // Each write stores its own id, so the value of a read identifies its source.
+      // Each write stores its own id, so the value of a read identifies the write that it observed.
       expect(drawn('read-from')).toEqual(reads.map(({ id, output }) => `${String(output)} ${id}`).toSorted());
       expect(drawn('missed').some((arrow) => arrow.endsWith(` ${proof.impossible.id}`))).toBe(true);
       const frame = layOut(proof, screen);

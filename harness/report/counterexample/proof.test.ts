@@ -9,7 +9,7 @@ import { proofOf, type Proof } from './proof.ts';
 import { proofSteps } from './proof-steps.ts';
 
 /**
- * Returns the proof of the first anomaly that a checker finds in a picture. Each column of the picture is one
+ * Runs a checker on a history diagram, and returns the proof of the first anomaly. Each column of the diagram is one
  * millisecond.
  */
 function proof(checker: string, picture: string, faults: readonly FaultInterval[] = []): Proof {

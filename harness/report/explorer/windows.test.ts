@@ -14,7 +14,8 @@ test('the windows have at most as many rows as allowed, and each violation has i
       expect(rows).toEqual([...new Set(rows)].toSorted((a, b) => a - b));
       expect(rows.length).toBeLessThanOrEqual(Math.min(length, most));
       if (length <= most) expect(rows).toHaveLength(length);
-      // The windows are as large as possible: one more row on each side of each window would exceed the limit.
+      // The windows into the history are as large as possible: extending each window by one operation on both sides
+      // would exceed the limit.
       else if (others.length > 0) expect(rows.length).toBeGreaterThan(most - 2 * others.length - 1);
       const radius = Math.floor((most / 2 / violations.length - 1) / 2);
       const near = violations.flatMap((row) => [

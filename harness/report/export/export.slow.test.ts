@@ -17,7 +17,7 @@ import * as samples from '../testing/runs.ts';
 import { edn, EdnHistory } from './edn.ts';
 import { exportEdn } from './export.ts';
 
-/** Returns the fields of an operation that Jepsen's format preserves. */
+/** Returns an operation with only the fields that Jepsen's format preserves. */
 function kept({ process, f, key, input, output, outcome, call }: Operation): object {
   return { process, f, key, call, outcome, input: input ?? null, output: output ?? null };
 }

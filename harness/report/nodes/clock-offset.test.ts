@@ -3,8 +3,8 @@ import { expect, test } from 'vitest';
 import { ClockOffsetEstimator } from './clock-offset.ts';
 
 /**
- * A clock offset that is inconsistent with every round trip in these tests, so that the estimator never assumes a
- * shared clock.
+ * The offset that the estimator would use if both processes shared a clock. We choose a value that is inconsistent with
+ * every round trip in these tests, so that the estimator never uses it.
  */
 const IMPOSSIBLE = 1e18;
 const trip = fc.record({ wait: fc.nat(1000), there: fc.nat(50), back: fc.nat(50) });

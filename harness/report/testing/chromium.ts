@@ -1,7 +1,7 @@
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { existsSync } from 'node:fs';
 
-/** The path of Chromium. It defaults to the path on Debian, and LABRYS_CHROMIUM overrides it. */
+/** The path of the Chromium executable. The default is its location on Debian, and LABRYS_CHROMIUM overrides it. */
 export const executablePath: string = process.env['LABRYS_CHROMIUM'] ?? '/usr/bin/chromium';
 export const noChromium = !existsSync(executablePath);
 /** A suffix for a suite's title that says why the suite is skipped. It is empty if Chromium is available. */

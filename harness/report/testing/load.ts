@@ -19,8 +19,8 @@ export interface PlannedFault {
   readonly from: number;
   readonly to: number;
   /**
-   * The election that the fault causes. The new leader is elected 1.15 s after the fault begins, and `deposes` says
-   * when the previous leader notices.
+   * The election that the fault causes. The new leader is elected 1.15 s after the fault begins. `deposes` identifies
+   * the previous leader and the time at which it steps down.
    */
   readonly elects?: {
     readonly node: string;
@@ -48,8 +48,8 @@ export interface GeneratedLoad {
 }
 
 /**
- * Generates a legal history in which faults have their typical effects on throughput and latency, and adds the
- * `planted` operations to it.
+ * Generates a legal history in which faults have their typical effects on throughput and latency. The operations in
+ * `planted` are then added to it.
  */
 export function generateLoad(load: LoadParameters, planted: readonly PlannedOperation[] = []): GeneratedLoad {
   const random = seeded(load.seed);
@@ -158,7 +158,10 @@ function ns(seconds: number): number {
   return Math.round(seconds * 1e9);
 }
 
-/** An event that can be built only after sorting, when its index is known. A heal also needs the index of its fault. */
+/**
+ * An event whose construction is deferred until after sorting, when its index is known. The event for healing a fault
+ * also needs the index of the fault's injection.
+ */
 interface UnsortedEvent {
   readonly time: number;
   readonly build: (index: number, indexOf: Map<PlannedFault, number>) => HistoryEvent | Mark;

@@ -115,8 +115,8 @@ const plan: Plan = {
 };
 
 /**
- * The operations of the planted stale reads. Each consists of a write, a later write that completes, and then a read
- * that returns the first value.
+ * The operations that create the stale reads in this sample. Each stale read involves three operations: a write, a
+ * second write that completes, and then a read that returns the first value.
  */
 const planted: readonly PlannedOperation[] = [
   ...stale('x246', [33, 24, 5], [9.383, 12.138, 12.343]),
@@ -705,7 +705,7 @@ export function oneOperation(): SampleRun {
   };
 }
 
-/** A run with more nodes than the chart has rows. */
+/** A run with too many nodes for the chart to give each its own row. */
 function manyNodes(): SampleRun {
   const all = Array.from({ length: 64 }, (_, i) => `n${i + 1}`);
   const half = all.slice(0, 32);

@@ -14,7 +14,10 @@ import { Mirror, writePart } from './mirror.ts';
 
 const scratch = () => mkdtempDisposableSync(join(tmpdir(), 'labrys-mirror-'));
 const FILES = ['history.jsonl', 'nodes/n1/stdout.log'];
-/** Generates a length and a fill byte. Some contents are longer than one transferred part, and some are all zeros. */
+/**
+ * Generates the contents of a file, as a length and a fill byte. Some files are too large to be transferred in one
+ * chunk, and some contain only zeros.
+ */
 const bytes = fc.tuple(fc.constantFrom(0, 1, 70, 300_000, 600_000), fc.constantFrom(0, 7, 200));
 
 test('after each update, the host has the same files as the guest', () => {

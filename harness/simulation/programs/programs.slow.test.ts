@@ -29,7 +29,9 @@ test('clocks, random numbers and the machine depend on the seed only', async () 
 });
 
 describe('a thread is used for another life', () => {
-  /** Runs the program in two simulated worlds, for two incarnations each, and returns what it prints. */
+  /**
+   * Runs the program in two separate simulations, restarting it once in each. Returns the output of each simulation.
+   */
   async function incarnations(program: string | readonly string[], reuse?: Reuse): Promise<string[]> {
     const script = async ({ nodes: { n1 }, sleep }: SimulatedTestCluster<'n1'>): Promise<string> => {
       await sleep(3_700_000);

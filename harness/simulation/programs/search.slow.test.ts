@@ -16,8 +16,8 @@ const testsOf = (bug?: string): readonly TestOptions[] =>
   divideSwarm({ runtime: 'sim', nemesis: 'swarm', seed: 1, bug });
 
 /**
- * Runs the tests until one finds a violation. We do not repeat any test in fresh threads, because that would take most
- * of the time.
+ * Runs the tests until one finds a violation. We do not rerun any test in fresh threads, because those reruns would
+ * account for most of the running time.
  */
 async function runAll(tests: readonly TestOptions[]): Promise<readonly Run[]> {
   const runs: Run[] = [];

@@ -33,8 +33,8 @@ const writer = (pragmas: string): string => `const db = new (require('node:sqlit
   }, 1)`;
 
 /**
- * Causes 5 power failures at arbitrary moments. For each failure, returns the number of rows in the recovered database
- * minus the number that the program had reported as committed.
+ * Causes five power failures at arbitrary moments. For each failure, returns how many more rows the recovered database
+ * has than the program had reported as committed.
  */
 const rowsAhead = (pragmas: string, reuse?: Reuse) =>
   withPrograms(

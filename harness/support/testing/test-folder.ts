@@ -6,8 +6,8 @@ import { afterAll, beforeAll, vi } from 'vitest';
 
 /**
  * Returns the path of a temporary directory that exists while the tests of the current file or suite run. The directory
- * is created in a hook rather than immediately. Vitest runs no hooks if all tests are skipped, so it would otherwise
- * never be removed.
+ * is created in a hook, because Vitest runs no hooks if all tests are skipped. A directory that was created immediately
+ * would never be removed in that case.
  */
 export function testFolder(name: string): string {
   const folder = join(tmpdir(), `labrys-${name}-${randomBytes(3).toString('hex')}`);
@@ -17,9 +17,9 @@ export function testFolder(name: string): string {
 }
 
 /**
- * Makes a {@link testFolder} the temporary directory of the current file or suite. Use it in tests that kill Labrys,
- * which by design leaves its registered runs in that directory, and in tests that call `labrys clean`, which must not
- * find the runs of other tests.
+ * Points TMPDIR at a new {@link testFolder} for the current file or suite. Two kinds of test need this. Tests that kill
+ * Labrys leave registered runs behind in the temporary directory, and tests that call `labrys clean` must not find the
+ * runs of other tests.
  */
 export function ownTemporaryFolder(): string {
   const folder = testFolder('tmp');

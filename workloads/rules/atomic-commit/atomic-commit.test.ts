@@ -5,7 +5,7 @@ import { unlimited, runs } from '../../../checkers/src/linearizable/testing/refe
 import { atomicCommit } from './atomic-commit.ts';
 
 /**
- * Parses a sequence of operations, each lasting one second, on a single transaction that writes 5:
+ * Parses a sequence of operations on a single transaction, which writes the value 5. Each operation lasts one second.
  *
  * - `T=commit`, `T=abort`, `T=?` (unknown outcome) and `T=!` (failed) run the transaction. With `T2=…`, the second node
  *   votes no.
@@ -128,7 +128,10 @@ test('the facts give the longest time in doubt for each decision', () => {
   });
 });
 
-/** Returns whether either decision, commit or abort, is consistent with all reports. */
+/**
+ * Returns whether at least one of the two decisions, commit or abort, is consistent with all the states that the nodes
+ * report.
+ */
 function explicable(text: string): boolean {
   const words = text.split(' ').filter(Boolean);
   const asked = words.filter((word) => word.startsWith('T') && !word.endsWith('!'));

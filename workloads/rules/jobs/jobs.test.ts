@@ -46,7 +46,7 @@ const attempt = (from: number, to: number, key: string, node = 'w1', output = 'd
 });
 
 const HEALED_MS = 20_000;
-/** Steps in which the queue accepts a job and runs it, long after all faults. */
+/** Steps in which the queue accepts a job and runs it, long after all faults have been healed. */
 const PROBE = [add(90_000, 90_001, [{ id: 'probe' }]), attempt(90_002, 90_003, 'probe', 'w3')];
 
 function historyOf(steps: readonly Step[]): History {

@@ -6,9 +6,11 @@ import { historyFromPicture } from '../../../checkers/src/testing/history-from-p
 import { mutualExclusion, type MutualExclusionOptions } from './mutual-exclusion.ts';
 
 /**
- * Parses events that are half a second apart. In `0a`, `0u` and `0r`, process 0 calls acquire, use and release. In
- * `0=5`, an acquire returns token 5 with a lease of one second, and in `0=5:3` with a lease of three seconds. `0-`
- * returns false, `0+` returns true, `0!` fails, and `0?` has an unknown outcome.
+ * Parses a sequence of events that are half a second apart. Each event starts with its process, which is 0 in these
+ * examples:
+ * - `0a`, `0u` and `0r` call acquire, use and release.
+ * - `0=5` completes an acquire with token 5 and a lease of one second. In `0=5:3`, the lease is three seconds.
+ * - `0-` returns false, `0+` returns true, `0!` fails, and `0?` has an unknown outcome.
  */
 function history(text: string): History {
   const events: HistoryEvent[] = [];
@@ -44,7 +46,7 @@ test.each([
   // Process 0 does not use the lock after losing it.
   ['0a 0=1 1a 1=2 1u 1+ 0r 0-', true, []],
   ['0a 0=1 1a 1=2 0u 1u 0- 1+', false, [{ kind: 'two holders', operations: [0, 1, 2, 3] }]],
-  // The use was called before the other process acquired the lock, although it returned later.
+  // Process 0 called `use` before process 1 acquired the lock, although the call returned later.
   ['0a 0=1 0u 1a 1=2 1u 0- 1+', true, []],
   ['0a 0=2 0r 0+ 1a 1=2', false, [{ kind: 'token not increasing' }, { kind: 'duplicate token' }]],
   ['0a 1a 1=2 1r 1+ 0=1', true, []],
@@ -55,12 +57,13 @@ test.each([
 
 test.each([
   ['0a 0=1:2 0u 0-', [{ kind: 'valid token rejected', operations: [0, 1] }]],
-  // The rejection is allowed, because the lease may have expired.
+  // The resource may reject the token, because the lease may have expired.
   ['0a 0=1:1 0u 0-', []],
-  // The rejection is allowed, because another process used a newer or an unknown token.
+  // The resource may reject the token, because another process has used a newer or an unknown token.
   ['0a 1a 1=2 0=1:9 1u 0u 0- 1+', []],
   ['0a 2u 0=1:9 0u 0- 2+', []],
-  // An older token does not justify a rejection, and neither does a newer token that is used only later.
+  // The resource must not reject a token because of an older token, or because of a newer token that is used only
+  // later.
   ['1a 1=1 1u 0a 0=2:9 0u 0- 1-', [{ kind: 'valid token rejected', operations: [2, 3] }]],
   ['0a 0=1:9 0u 1a 0- 1=2 1u 1+', [{ kind: 'valid token rejected', operations: [0, 1] }]],
 ])('valid tokens must be accepted: %s', (text, anomalies) => {
@@ -204,7 +207,7 @@ function broken(history: History, recoveryMs: number): { [kind: string]: boolean
       .filter(({ output }) => output === true)
       .map((use) => ({ use, token: token(a) })),
   );
-  /** Returns whether the given use certainly did not carry a token newer than `than`. */
+  /** Returns whether the token of the given `use` operation is certainly not newer than the token `than`. */
   const isNotNewer = (use: number, than: number): boolean =>
     granted.some((of) => token(of) <= than && usesOf(of).some(({ call }) => call === use));
   const signs = (of: Operation): Operation[] => [
@@ -266,7 +269,7 @@ test('each kind of anomaly is found if and only if its definition is met', () =>
         if (dead.has(process)) continue;
         const f = open.get(process);
         if (f === undefined) {
-          // A holder usually uses the lock, while the other processes try to acquire it.
+          // The lock holder usually calls `use`, while the other processes try to acquire the lock.
           const nextOperation = holding.has(process) || step === 9 ? call : 'a';
           if (nextOperation !== 'u') holding.delete(process);
           open.set(process, nextOperation);

@@ -84,8 +84,8 @@ test('movement and balance are limited relative to the average share', () => {
 test('what a random placement does once in a million changes is no violation, however few the keys are', () => {
   for (const total of [1, 5, 10, 30, 100])
     for (let after = 2; after <= 9; after++) {
-      // With random placement, the number of moved keys follows a binomial distribution. No number with a probability
-      // above one in a million may be reported as a violation.
+      // With random placement, the number of moved keys follows a binomial distribution. If a number has a probability
+      // above one in a million, the checker must not report it as a violation.
       let chance = (1 - 1 / after) ** total;
       for (let moved = 0; moved <= total; moved++) {
         if (chance > 1e-6) expect(kinds([{ resize: [after - 1, after, moved, total] }])).toEqual([]);

@@ -139,7 +139,9 @@ test('what breaks the promise of concurrent replicas also breaks that of coalesc
   );
 });
 
-/** Returns the kind of anomaly that a picture shows under each of the three guarantees for events. */
+/**
+ * Checks a history diagram under each of the three delivery guarantees, and returns the kind of anomaly found for each.
+ */
 async function kindsOf(picture: string, begins?: Beginning): Promise<readonly (string | undefined)[]> {
   const history = historyFromPicture(picture);
   const promises = ['all', 'coalesced', 'concurrent'] as const;

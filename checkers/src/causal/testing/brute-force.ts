@@ -3,9 +3,9 @@ import type { Transactions } from '../../transactions/columns.ts';
 import { writersOf } from '../../transactions/writers.ts';
 
 /**
- * Decides the causal models CC, CCv and CM from their definitions, by trying all orders of a small history. An order
- * explains the reads of the transactions `readers` if running it against a store gives those reads their recorded
- * results.
+ * Checks a small history against the definitions of the causal models CC, CCv and CM, by trying all orders of its
+ * transactions. An order explains a read if executing the transactions in that order gives the read its recorded
+ * result.
  */
 export function causalByForce(txns: Transactions): { CC: boolean; CCv: boolean; CM: boolean } {
   const past = happensBefore(txns);

@@ -33,7 +33,7 @@ const formats: Readonly<Record<string, (events: readonly object[]) => string>> =
 
 const operationsIn = (text: string): object[] => {
   const { history } = readHistory(text);
-  // We ignore the positions of calls and returns, because some formats use line numbers for them.
+  // We ignore the event indexes of calls and returns, because some formats use line numbers as indexes.
   return Array.from(history, (operation) => ({ ...operation, call: undefined, return: undefined }));
 };
 

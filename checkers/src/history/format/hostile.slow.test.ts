@@ -6,7 +6,7 @@ import type { Source } from './source.ts';
 import { transactionsIn } from '../../testing/transactions-in.ts';
 import { FORMAT_NAMES, readHistory, type Format } from './read-history.ts';
 
-/** Simulates a 1 GiB file that starts with the given text and is padded with spaces. */
+/** Simulates a 1 GiB file that starts with the given string and is padded with spaces. */
 function endless(beginning: string): Source {
   const piece = new Uint8Array(2 ** 18).fill(32);
   return {
@@ -32,8 +32,8 @@ test.each([
 );
 
 /**
- * Reads a history, and returns `read` on success or the message of a `MalformedHistory`. Any other error fails the
- * test.
+ * Reads a history. Returns the string `read` on success, and the error message if a `MalformedHistory` is thrown. Any
+ * other error fails the test.
  */
 function read(source: Source, format?: Format): string {
   try {

@@ -18,7 +18,10 @@ const number = fc.oneof(
   fc.bigInt(2n ** 53n - 3n, 2n ** 53n + 3n).map(String),
   fc.stringMatching(/^-?[1-9]\d{0,11}\.\d{1,10}$/),
 );
-/** Many of these words share a prefix, and their lengths are close to the twelve bytes that the scanner compares. */
+/**
+ * Generates words that are hard for the scanner to tell apart. Many share a prefix, and are close to twelve bytes long,
+ * which is the number of bytes that the scanner compares.
+ */
 const word = fc.oneof(fc.constantFrom('txn', 'r', 'append'), fc.stringMatching(/^tim[ef]{0,11}$/));
 const odd = fc.constantFrom(
   ...'nil|null|nul|nullx|trux|fals|falsy|-0|-|007|1.|.5|1e3|1.5E-7|1e|1e+|-.5|01.5|{1}|{"a"}|{:a}|{"a":1,}|[ ]|[ 1 ]|12N|1/3|+5|"a\\"b"|"é"|"|:|:a:b|{}|[1,]|[,1]|[1 2]|[1,2]|['.split(

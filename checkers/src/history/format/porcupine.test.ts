@@ -203,7 +203,7 @@ function etcdOperations(
   });
 }
 
-/** Encodes a value as etcd's tests do, which replace a text of 20 or more characters with its FNV-1a hash. */
+/** Encodes a value the way etcd's tests do: a string of 20 or more characters is replaced with its FNV-1a hash. */
 function hashed(text: string): object {
   if (text.length < 20) return { Value: text };
   let hash = 0x811c9dc5n;

@@ -348,7 +348,7 @@ test('with `latest`, a bank is correct exactly if some order of the transfers ex
         },
       );
       const expected = isPossible([...history]);
-      // At most one read was changed, so the checker must not count more than one as impossible.
+      // At most one read was changed, so the checker must not report more than one impossible read.
       const impossible = impossibleReads(
         history,
         Array.from(history, ({ id }) => id),

@@ -43,7 +43,7 @@ const ELEMENT: Encoding = {
   output: (of) => (of === null ? [] : [1]),
 };
 
-/** Builds a history from the steps, followed by a read on each node that returns `last`. */
+/** Builds a history from the steps, and appends a final read on each node. All final reads return `last`. */
 function historyOf(steps: readonly Step[], last: number | null, { update, output }: Encoding): History {
   const final = NODES.map((node): Step => ({
     process: 0,
@@ -73,8 +73,8 @@ const valueOf = ({ f, input, output }: Operation): unknown =>
   f === 'remove' ? null : (([f === 'read' ? output : input].flat()[0] as unknown) ?? null);
 
 /**
- * Returns whether every read returned nothing, a value whose update had already begun, or a value that may have been
- * there from the start.
+ * Returns whether every read has a plausible result. A read may return nothing, the value of an update that had already
+ * begun, or a value that may have been the object's initial value.
  */
 function readsAreExplained(history: History): boolean {
   const updates = [...history].filter(({ f }) => f !== 'read');
@@ -90,7 +90,7 @@ function readsAreExplained(history: History): boolean {
   });
 }
 
-/** Decides whether the object may end with the value `last`, by applying the definition to every pair of operations. */
+/** Returns whether `last` is a possible final value of the object, by comparing every pair of operations. */
 function mayEndWith(history: History, last: number | null): boolean {
   const all = [...history];
   const updates = all.filter(({ f, outcome }) => f !== 'read' && outcome !== 'fail');

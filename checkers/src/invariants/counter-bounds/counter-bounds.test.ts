@@ -61,7 +61,10 @@ test('failed additions never count; overlapping ones may', () => {
   ).toMatchObject({ valid: true, facts: { adds: 1, reads: 2, 'reads that could only be one value': 0 } });
 });
 
-/** Decides by brute force whether every read is within its bounds, by trying all subsets of the uncertain additions. */
+/**
+ * Returns whether every read of the counter is within its bounds. It tries all subsets of the additions that may or may
+ * not have taken effect.
+ */
 function within(history: History): boolean {
   const ops = [...history];
   return ops
@@ -126,8 +129,8 @@ test('the latest read of each counter tells how much can have been lost unseen',
   expect(unseen('A  |─ add 9 ─| |─ add 4 ─?\nB                              |─ read → 13 ─|')).toBe(
     undefined,
   );
-  // The read is 5 above the smallest possible sum. The unacknowledged addition of 5 may explain that, but the loss of a
-  // negative addition would raise the sum too.
+  // The read is 5 above the smallest possible sum, -4. The unacknowledged addition of 5 may explain that, but losing a
+  // negative addition would also raise the sum.
   expect(unseen('A  |─ add -4 ─| |─ add 5 ─?\nB                               |─ read → 1 ─|')).toEqual([
     5, 4,
   ]);

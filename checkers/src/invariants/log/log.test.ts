@@ -9,13 +9,13 @@ import { suggestChecker, descriptionNamed } from '../../named-checkers.ts';
 import { malformedOperations } from '../../supported-operations.ts';
 import { log } from './log.ts';
 
-/** An operation of a client, which either sends its own operation number to the log or polls the log. */
+/** A client operation, which is either a send or a poll. A send appends the operation's own number to the log. */
 interface Call {
   readonly process: number;
   readonly from: number;
   to: number;
   readonly outcome: 'ok' | 'fail' | 'info';
-  /** The offset that a send was given. `hasOffset` says whether the client learned it. */
+  /** The offset that the log assigned to a send. `hasOffset` indicates whether the client learned this offset. */
   offset?: number;
   readonly hasOffset: boolean;
   polled?: (readonly [offset: number, value: number])[];
@@ -116,8 +116,8 @@ function eventsOf({ isWhole, calls }: Load): HistoryEvent[] {
 }
 
 /**
- * Returns the lists of log entries that the clients polled. A client's consecutive successful polls are joined into one
- * list, unless every poll starts at the beginning of the log.
+ * Returns the sequences of log entries that the clients polled. The results of a client's consecutive successful polls
+ * are concatenated, unless every poll starts at the beginning of the log (`isWhole`).
  */
 function chainsOf({ isWhole, calls }: Load): (readonly (readonly [offset: number, value: number])[])[] {
   const chains: (readonly (readonly [number, number])[])[] = [];

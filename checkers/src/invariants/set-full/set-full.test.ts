@@ -130,8 +130,8 @@ const turn = fc.record({
 });
 
 /**
- * Generates histories of overlapping operations: adds of 0, 1, 2 and so on, and reads that return any of these elements
- * in any order.
+ * Generates histories in which operations on a set overlap. The adds insert 0, 1, 2 and so on, and each read returns
+ * any subset of these elements in any order.
  */
 const overlapping = fc.array(turn, { minLength: 1, maxLength: 12 }).map((turns) =>
   historyFromPicture(
@@ -198,8 +198,8 @@ test('large sets are tracked correctly for any order of the returned elements', 
 });
 
 test('results may be typed arrays', () => {
-  // No read returns exactly two elements, because the history table encodes a pair of integers inline. Such a result
-  // would not appear in `history.values`, which this test converts.
+  // This test converts the results in `history.values` to typed arrays. We avoid reads of exactly two elements, because
+  // the history table stores a pair of integers inline rather than in `history.values`.
   const history = sets('+1 +2 +3 {1 2 3} {2}');
   const typed = select(
     history,

@@ -7,8 +7,8 @@ import { historyFromPicture } from '../../testing/history-from-picture.ts';
 import { redelivery } from './redelivery.ts';
 
 /**
- * Generates conversations with a broker, in which clients acknowledge or reject only messages that they have received.
- * A few failing operations separate the last receive from the others.
+ * Generates sequences of operations on a message broker. Clients acknowledge or reject only messages that they have
+ * received. Each sequence ends with a few failed receives, and then a receive that finds the queue empty.
  */
 const conversations = fc
   .array(fc.tuple(fc.constantFrom('enqueue', 'enqueue', 'receive', 'ack', 'ack', 'nack'), fc.nat(1)), {

@@ -223,8 +223,8 @@ test('linearizable queues pass, also with repeated values', () => {
 });
 
 /**
- * Simulates a queue, which is correct by default. With `wrong`, it loses or duplicates one element, at the first
- * enqueue from operation number `when` onward.
+ * Simulates a queue, which is correct by default. With `wrong`, it loses or duplicates one element. The affected
+ * enqueue is the first one at or after operation number `when`.
  */
 function simulated(seed: number, crashed: number, wrong?: 'loses' | 'repeats', when = 0): History {
   const operations = 300;

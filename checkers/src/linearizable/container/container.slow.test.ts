@@ -27,7 +27,7 @@ type Recorded = History;
 const containers = [queue, stack, priorityQueue].map((model) => model as unknown as Container);
 const named = containers.map((model) => [model.name as 'queue' | 'stack' | 'priority-queue', model] as const);
 
-/** The elements are unsorted, so that the smallest element is not also the first. */
+/** The elements are unsorted, so that the smallest element is not also the first to be inserted. */
 const elements = [5, 2, 8, 1, 9, 4, 7, 3, 6];
 
 test.each(named)(
@@ -159,7 +159,7 @@ interface KnownElements {
   readonly taken: readonly Element[];
 }
 
-/** Returns whether the element `a` must be taken out of the container before the element `b`. */
+/** Returns whether the element `a` must be removed from the container before the element `b`. */
 function inOrder(kind: string, a: Element, b: Element): boolean {
   const both = a.take.return < b.take.call && b.put.return < a.take.call;
   if (kind === 'queue') return both && a.put.return < b.put.call;
@@ -213,8 +213,8 @@ test.each(named)(
         const history: Recorded = containerHistory({ kind, ...load, operations: 40 });
         if (from % 2 === 0) history.output[from % history.length] = history.output[to % history.length]!;
         const { valid } = judge(history, model);
-        // Replace every element with a different value. In a priority queue, the new values must keep their order. In
-        // the other containers, their order does not matter.
+        // Replace every element with a different value. The replacement must preserve the sort order of the elements in
+        // a priority queue, but not in the other containers.
         const renamed = (value: unknown): unknown =>
           typeof value !== 'number' ? value : kind === 'priority-queue' ? value / 2 - 7 : { was: -value };
         const others = events(history).map((event) => ({

@@ -23,7 +23,10 @@ import { judgeGrowing, judgePrefixes } from './judge-growing.ts';
 const texts = kv as unknown as KnownModel<Operations, unknown>;
 const lists = appendList as unknown as KnownModel<Operations, unknown>;
 
-/** Yields all sequences of up to `length` distinct parts, so that wrong results closely resemble correct ones. */
+/**
+ * Yields all sequences of up to `length` distinct strings from `parts`, so that wrong results closely resemble correct
+ * ones.
+ */
 function* sequencesOf(parts: readonly string[], length: number): Generator<string[]> {
   yield [];
   if (length === 0) return;
@@ -118,7 +121,7 @@ test.each([
   expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(300));
 });
 
-/** These parts are prefixes and suffixes of one another, so the same text can be built in several ways. */
+/** These inputs are prefixes and suffixes of one another, so the same string can be built in several ways. */
 const ambiguous: OperationChoices[] = [
   { f: 'append', inputs: ['a', 'ab', 'b', 'a', '', 'aa'], answers: [undefined] },
   { f: 'put', inputs: ['', 'ab', 'a'], answers: [undefined] },
@@ -169,8 +172,8 @@ test('texts of 50 clients are decided if parts are prefixes of each other, such 
       expect(verify(verdict, history, kv)).toBeUndefined();
       const stale = growingHistory({ ...load, stale: 1 });
       const late = linearizable(kv, { explained: 0 }).check(stale, unlimited()) as Verdict;
-      // The stale read may be legal after all: a text such as `15` can also result from crashed appends of `1` and `5`.
-      // In that case the verdict must include an order that proves it.
+      // The stale read may be legal after all, because a string such as `15` can also result from appends of `1` and
+      // `5` with unknown outcomes. In that case, the verdict must include a legal order as proof.
       if (crashed === 0 || late.valid !== true) expect(late.valid).toBe(false);
       else expect(verify(late, stale, kv)).toBeUndefined();
     }),

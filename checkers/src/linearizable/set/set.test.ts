@@ -84,8 +84,8 @@ test('a wrong answer of contains is detected and is part of the counterexample',
       const all = [...history];
       const answered = all.filter(({ f, outcome }) => f === 'contains' && outcome === 'ok');
       const find = (f: string, input: unknown) => all.find((op) => op.f === f && op.input === input);
-      // Select the results that are certain: either the element had not been added yet, or it had been added and its
-      // removal had not begun.
+      // Select the `contains` operations that have only one legal result. Either their element had not been added yet,
+      // or it had been added and its removal had not begun.
       const certain = answered.filter((answer) => {
         const [added, removed] = [find('add', answer.input), find('remove', answer.input)];
         if (answer.output === false) return !added || added.call > answer.return;

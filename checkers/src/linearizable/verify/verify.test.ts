@@ -18,8 +18,8 @@ import { checkSequential } from '../../sequential/sequential.ts';
 import { checkSessions, GUARANTEES } from '../../sessions/sessions.ts';
 
 /**
- * All checkers whose verdicts `findVerdictError` can verify. Linearizability is left out, because its own tests verify
- * every verdict.
+ * The checkers whose verdicts `findVerdictError` can verify. We omit the linearizability checker, because its own tests
+ * verify every verdict.
  */
 const checkersByName: Readonly<
   Record<string, { kind: 'append' | 'register'; steps: number; check: (txns: Transactions) => Verdict }>
@@ -62,8 +62,8 @@ const histories = (kind: 'append' | 'register', steps: number): fc.Arbitrary<Sim
 const names = Object.keys(checkersByName);
 
 /**
- * The names of the checkers whose counterexamples and proofs were actually tested. We collect them across tests,
- * because a single test may generate only valid histories.
+ * The names of the checkers whose counterexamples and proofs were actually tested. We collect them across all tests,
+ * because a single test may happen to generate only valid histories.
  */
 const reached = {
   refuted: new Set<string>(),

@@ -33,7 +33,7 @@ const checkerByModel: Readonly<Record<string, Checker>> = {
 };
 
 /**
- * Returns the standalone checker for a consistency model in the consistency map. A name such as `3-atomic` includes the
+ * Returns the standalone checker for the consistency model with the given name. A name such as `3-atomic` includes the
  * staleness bound to check.
  */
 function checkerOf(promise: string): Checker {
@@ -76,8 +76,9 @@ test('no line contradicts the checker of its model, whichever verdicts were know
       const map = (await registerMap(history, {}, known)) ?? [];
       const wrong = map.filter(({ promise, proof }) => {
         const { valid } = check(checkerOf(promise), history);
-        // The map may leave a model undecided only if the standalone checker does too. Staleness bounds such as
-        // `3-atomic` are exempt, because the map may know only a range for them.
+        // The consistency map, which checks all models at once, may leave a model undecided only if the standalone
+        // checker does too. Staleness bounds such as `3-atomic` are exempt, because the map may only narrow them to a
+        // range.
         if (proof === 'unknown') return valid !== 'unknown' && !promise.endsWith('-atomic');
         return valid === (proof === 'refuted');
       });

@@ -89,8 +89,8 @@ function* meanings(history: History, isSafe: boolean): Generator<History> {
   const writes = all.filter(({ f, output }) => f !== 'read' && output !== false);
   const isVisible = (write: Operation, until: number): boolean => write.callTime < until;
   /**
-   * Returns the latest time at which a compare-and-set can have read its expected value. If its outcome is unknown,
-   * this is the earliest return of any operation that depends on the value that it wrote.
+   * Returns the latest time at which a compare-and-set could have read its expected value. If its outcome is unknown,
+   * we look at the operations that depend on the value it wrote, and use the earliest of their return times.
    */
   const endOf = (op: Operation, path: readonly Operation[] = []): number => {
     if (op.outcome === 'ok') return op.returnTime;
@@ -123,8 +123,8 @@ function* meanings(history: History, isSafe: boolean): Generator<History> {
       return [...new Set([null, ...others.map(valueOf)])]
         .filter((value) => value !== pair(op)[0])
         .map((value) => [read(value)]);
-    // A compare-and-set cannot find the value that it writes itself. If no other write happens while it runs, we may
-    // assume that it read at the very start.
+    // A compare-and-set cannot read the value that it writes itself. If no other write happens while it runs, we may
+    // assume that it read the register at the very start.
     const isAlone =
       isSafe || !others.some((other) => valueOf(other) === pair(op)[0] && other.callTime > op.callTime);
     return [

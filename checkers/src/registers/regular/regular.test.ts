@@ -29,7 +29,7 @@ interface Picture {
   readonly picture: string;
   readonly kind?: string;
   readonly explanation?: string;
-  /** The checkers that must report a violation for this picture. */
+  /** The checkers that must report a violation for the history in this diagram. */
   readonly broken: readonly Name[];
 }
 

@@ -57,7 +57,7 @@ function histories({
         const begun = writes.flatMap(({ at }, w) => (at < read.at + read.length ? [w] : []));
         const w = read.pick % 7 === 0 ? undefined : begun[read.pick % Math.max(1, begun.length)];
         const value = w === undefined ? null : unique ? w + 1 : 1 + ((writes[w]?.pick ?? 0) % 3);
-        // Every generated read returns, because a read without a result proves nothing.
+        // Make every generated read complete, because a read without a result proves nothing.
         add(writes.length + i, 'read', { ...read, crash: 1 }, [{}, { value }]);
       }
       events.sort((a, b) => a.time - b.time || Number(a.type !== 'invoke') - Number(b.type !== 'invoke'));

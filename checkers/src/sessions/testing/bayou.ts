@@ -19,7 +19,9 @@ export interface BayouLoad {
 interface Write {
   readonly key: number;
   readonly value: number | null;
-  /** The position in the total order of writes, which combines a Lamport clock with the number of the node. */
+  /**
+   * The write's timestamp, which totally orders all writes. It combines a Lamport clock with the number of the node.
+   */
   readonly stamp: number;
   readonly dependencies: readonly Write[];
 }

@@ -1,16 +1,16 @@
 /**
  * Brute-force definitions of the consistency models that ignore real time. They try every outcome of each operation,
- * every source of each read, and every order.
+ * every write that each read could have observed, and every order.
  */
 import type { SessionGuarantee } from '../../sessions/guarantees.ts';
 import type { SmallOperation } from './small-histories.ts';
 
-/** An operation that took effect, together with the writes whose values each of its reads returned. */
+/** An operation that took effect. `sources` lists, for each of its reads, the writes that the read observed. */
 interface Event extends SmallOperation {
   readonly index: number;
   /**
-   * Identifies a period in which a node did not roll back. Two operations on the same node have the same period, unless
-   * the node rolled back between them or around the time of either one.
+   * Identifies the period between rollbacks in which the operation ran. Two operations on the same node share a period,
+   * unless the node rolled back between them or around the time of either one.
    */
   readonly period: string;
   sources: (readonly Event[])[];
@@ -20,8 +20,8 @@ type Relation = (a: Event, b: Event) => boolean;
 export type Definition = (events: readonly Event[]) => boolean;
 
 /**
- * Returns whether the definition holds for at least one choice of which operations with unknown outcomes took effect,
- * and of which write each read observed.
+ * Returns whether the definition holds for at least one interpretation of the history. An interpretation fixes which
+ * operations with unknown outcomes took effect, and which write each read observed.
  */
 export function holds(definition: Definition, operations: readonly SmallOperation[]): boolean {
   const all = operations.map((operation, index): Event => ({
@@ -44,9 +44,9 @@ export function holds(definition: Definition, operations: readonly SmallOperatio
 }
 
 /**
- * Returns a label for the period, between two rollbacks of its node, in which the operation at `index` ran. A rollback
- * is detected from two consecutive reads of a key on the node, if the second read returns an earlier value that was not
- * written again.
+ * Divides a node's operations into periods that are separated by rollbacks, and returns a label for the period of the
+ * operation at `index`. We infer a rollback when, in two consecutive reads of a key, the node goes back to an old value
+ * that no operation wrote again.
  */
 function periodOf(operations: readonly SmallOperation[], index: number): string {
   const { node, outcome } = operations[index];
@@ -234,8 +234,8 @@ export const readsOnlyThePast: Definition = (events) =>
   );
 
 /**
- * Holds if no read of a register returned a value that a node had already replaced with a write that the reader's
- * session must know about. The rule is defined in sessions/replaced-reads.ts.
+ * Holds if no read of a register returned an outdated value. A value is outdated if some node had already overwritten
+ * it, and the reader's session is guaranteed to see the newer write. The rule is defined in sessions/replaced-reads.ts.
  */
 export const respectsNodes =
   (guarantees: readonly SessionGuarantee[]): Definition =>

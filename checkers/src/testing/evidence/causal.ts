@@ -44,8 +44,8 @@ export function findCausalityErrorIn(
 }
 
 /**
- * Returns whether the causal past of every operation has an order that explains the operation's reads, as CC requires.
- * With `withSessionReads`, the order must also explain the earlier reads of the session, as CM requires.
+ * Returns whether each operation's reads can be explained by some order of its causal past, as CC requires. With
+ * `withSessionReads`, that order must also explain the session's earlier reads, as CM requires.
  */
 function hasOrderPerOperation(
   { rows }: Counterexample,
@@ -77,8 +77,8 @@ function withoutReads(row: Row): Row {
 }
 
 /**
- * Checks the axioms of Biswas and Enea (2019). If a transaction reads a value, then every other write to that key that
- * the transaction had observed must precede the write of that value. The history satisfies the level if these
+ * Checks the axioms of Biswas and Enea (2019). Suppose that a transaction reads a key from the write w. Every other
+ * write to that key that the transaction had observed must then precede w. The history satisfies the level if these
  * constraints form no cycle.
  */
 function satisfiesAxioms({ rows }: Counterexample, causalOrder: Causality, level: CausalLevel): boolean {
@@ -114,7 +114,8 @@ function mustPrecede(
 }
 
 /**
- * Returns whether the graph has a cycle. It repeatedly removes rows without predecessors and sees if any rows remain.
+ * Returns whether the graph has a cycle. It repeatedly removes the operations that have no predecessors, and checks
+ * whether any remain.
  */
 function hasCycle(next: ReadonlyMap<Row, ReadonlySet<Row>>): boolean {
   let remaining = [...next.keys()];

@@ -34,7 +34,8 @@ export function causality({ rows }: Counterexample, ignoresSessions: boolean = f
 }
 
 /**
- * Returns a transaction's reads of registers that it had not already written, each with its position among the steps.
+ * Returns a transaction's external reads, that is, its reads of registers that it had not yet written itself. Each
+ * comes with its index among the transaction's steps.
  */
 export function externalReads({
   steps,

@@ -16,7 +16,7 @@ export interface Counterexample {
   readonly rows: readonly Row[];
   /** The operations of the anomaly as they were recorded, with their reads unchanged. */
   readonly originalRows: readonly Row[];
-  /** For each value that was read, the operations that wrote it. The keys come from {@link valueId}. */
+  /** Maps each value that was read to the operations that wrote it. The map's keys come from {@link valueId}. */
   readonly writers: ReadonlyMap<string, readonly Row[]>;
 }
 
@@ -66,7 +66,10 @@ export function counterexampleOf(history: PlainHistory, ids: readonly number[]):
   };
 }
 
-/** Reduces an operation outside the anomaly to the given writes, and makes its time and its process unknown. */
+/**
+ * Strips an operation that is not part of the anomaly down to its writes of the values in `written`, and marks its time
+ * and its process as unknown.
+ */
 function writeAtUnknownTime({ id, steps }: Row, written: ReadonlySet<string>): Row {
   return {
     id,

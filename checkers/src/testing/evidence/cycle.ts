@@ -5,7 +5,7 @@ import { precedenceOf } from './try-orders.ts';
 
 /**
  * Verifies that a claimed cycle is closed, and that each of its edges follows from the recorded operations. Returns the
- * weakest requirement that forbids the cycle according to Adya's definitions, or an error message.
+ * weakest isolation requirement that the cycle violates according to Adya's definitions, or an error message.
  */
 export function classifyCycle(steps: readonly Precedence[], rows: readonly Row[]): Requirement | string {
   for (const [i, { from, to, kind }] of steps.entries()) {
@@ -49,7 +49,7 @@ const EDGE_RULES: Readonly<Record<string, EdgeRule>> = {
     pairs(a, b).some(([read, write]) => !isWrite(read) && isWrite(write) && readsBefore(read, write, rows)),
 };
 
-/** Returns every pair of a step of `a` and a step of `b` that access the same key. */
+/** Pairs each step of the transaction `a` with every step of `b` that accesses the same key. */
 function pairs(a: Row, b: Row): (readonly [Step, Step])[] {
   return a.steps.flatMap((one) =>
     b.steps.filter(({ key }) => key === one.key).map((other) => [one, other] as const),
@@ -63,8 +63,8 @@ function returned(read: Step, value: string): boolean {
 }
 
 /**
- * Returns whether a transaction read the initial value of a register and then wrote to it, which makes it the first
- * writer.
+ * Returns whether a transaction read the initial value of a register and then wrote to it. Such a transaction must be
+ * the register's first writer.
  */
 function isFirst({ steps }: Row, { f, key }: Step): boolean {
   const [read] = steps.filter((step) => step.key === key);
@@ -73,8 +73,8 @@ function isFirst({ steps }: Row, { f, key }: Step): boolean {
 
 /**
  * Returns whether the history shows that the write `first` preceded the write `second`. For a list, some read must
- * contain the element that `first` appended, and must not contain the element of `second` at an earlier position. For a
- * register, the transaction that made `second` must have read the value of `first`, directly or indirectly.
+ * contain the element of `first` without the element of `second` before it. For a register, the transaction that wrote
+ * `second` must have read the value of `first`, directly or indirectly.
  */
 function isOrdered(first: Step, second: Step, rows: readonly Row[]): boolean {
   const one = first.value as string;

@@ -47,8 +47,8 @@ export function findOrderError(
 }
 
 /**
- * The state of one process during the check. `last` is the highest position, in the claimed order, among its operations
- * that have returned. `open` lists the operations that may overlap its next operation.
+ * The state of one process while a claimed order is verified. `last` is the highest index that the order assigns to any
+ * of the process's completed operations. `open` lists the operations that may overlap the process's next operation.
  */
 interface Session {
   last: number;

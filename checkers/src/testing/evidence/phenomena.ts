@@ -3,7 +3,7 @@ import { valueId, type Counterexample } from './counterexample.ts';
 import { NOTHING, type Row, type Step } from './plain-history.ts';
 
 /**
- * Returns the classes of the anomalies that can be seen in the transactions without ordering them. The definitions
+ * Returns the classes of anomaly that can be detected without determining an order of the transactions. The definitions
  * follow the literature.
  */
 export function phenomena(example: Counterexample): ReadonlySet<AnomalyClass> {
@@ -49,9 +49,9 @@ export function hasLostUpdate(example: Counterexample): boolean {
 }
 
 /**
- * Returns whether a transaction saw only part of another transaction's appends: it read a list that ends in one of
- * these appends, and also a list from which another of them is missing. With `thereafter`, the incomplete read must be
- * the later of the two.
+ * Returns whether a transaction saw only some of another transaction's appends. That is the case if one of its reads
+ * ends in such an append, while another of its reads is missing one. With `thereafter`, the incomplete read must be the
+ * later of the two.
  */
 export function missesObservedAppend(
   { originalRows, writers }: Counterexample,
@@ -81,8 +81,8 @@ type Report = (kind: AnomalyClass) => void;
 const isWrite = ({ f }: Step): boolean => f === 'write' || f === 'append';
 
 /**
- * If step `i` of the transaction read a version from other transactions and the transaction then overwrote it, returns
- * that version. Otherwise returns `undefined`.
+ * Returns the version that step `i` of the transaction read, provided that other transactions created this version and
+ * this transaction later overwrote it. Otherwise returns `undefined`.
  */
 function replaced(example: Counterexample, { id, steps }: Row, i: number): string | undefined {
   const step = steps[i];
@@ -105,14 +105,14 @@ function isUnique({ writers }: Counterexample, { key }: Step, value: string): bo
   return (writers.get(valueId(key, value)) ?? []).length <= 1;
 }
 
-/** Reports a read of a value that was never written, or that only failed transactions wrote. */
+/** Reports a read if its value was never written, or was written only by failed transactions. */
 function checkWriters({ writers }: Counterexample, step: Step, value: string, report: Report): void {
   const by = writers.get(valueId(step.key, value)) ?? [];
   if (by.length === 0) report('dirty write');
   else if (by.every(({ outcome }) => outcome === 'fail')) report('dirty read');
 }
 
-/** Reports a read of a value that its only writer overwrote in the same transaction. */
+/** Reports an intermediate read: the value has only one writer, which overwrote it within the same transaction. */
 function checkIntermediate({ writers }: Counterexample, row: Row, step: Step, report: Report): void {
   const own = (element: string): boolean =>
     (writers.get(valueId(step.key, element)) ?? []).some(({ id }) => id === row.id);
@@ -125,8 +125,8 @@ function checkIntermediate({ writers }: Counterexample, row: Row, step: Step, re
 }
 
 /**
- * Reports a list that contains the appends of a transaction out of order, or contains an append but not an earlier one
- * of the same transaction.
+ * Reports a read of a list in which one transaction's appends are out of order, or in which a transaction's later
+ * append appears without its earlier one.
  */
 function checkAppendOrder(
   example: Counterexample,

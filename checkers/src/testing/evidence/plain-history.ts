@@ -109,7 +109,7 @@ function ofTransactions(txns: Transactions): PlainHistory {
   const rowAt = (t: number): Row => {
     const steps: Step[] = [];
     for (let m = txns.start[t]; m < txns.start[t + 1]; m++) steps.push(...stepOf(m));
-    // If the history has no timestamps, the operations of a session are taken to run in history order.
+    // If the history has no timestamps, we assume that the operations of a session ran in history order.
     const returned = txns.timed ? txns.return[t] : txns.call[t];
     return {
       id: txns.operation[t],

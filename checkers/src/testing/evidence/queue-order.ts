@@ -15,9 +15,9 @@ interface QueueOperation {
 /**
  * Returns whether the operations on a queue have a legal order, or `undefined` if the search needs too many states.
  *
- * The search extends an order of the puts and an order of the takes side by side, because the i-th element taken out
- * must be the i-th element put in (Lee and Mathur, PLDI 2026). It is exhaustive, which keeps it simple, but it needs
- * far fewer states than trying all orders of all operations.
+ * The search builds an order of the enqueues and an order of the dequeues side by side, because the i-th element
+ * dequeued must be the i-th element enqueued (Lee and Mathur, PLDI 2026). It is exhaustive, which keeps it simple, but
+ * it needs far fewer states than trying all orders of all operations.
  */
 export function queueHasOrder<Ops extends Operations>(
   operations: readonly Operation<Ops>[],
@@ -44,7 +44,7 @@ export function queueHasOrder<Ops extends Operations>(
     visited.add(id);
     const nextPuts = summary(puts, before);
     const nextTakes = summary(takes, taken);
-    // No take remains that must be ordered. The puts of elements that were never taken out can go at the end.
+    // All required dequeues have been ordered. The remaining enqueues, whose elements were never dequeued, can go last.
     if (nextTakes.firstReturn === Infinity) return true;
     for (const d of nextTakes.possible) {
       const removed = takes[d];
@@ -60,7 +60,7 @@ export function queueHasOrder<Ops extends Operations>(
       for (const e of nextPuts.possible) {
         const added = puts[e];
         const isPair = removed.isCertain ? added.element === removed.element : added.isCertain;
-        // The put must have been invoked before any remaining take returned.
+        // The enqueue must have been invoked before any remaining dequeue returned.
         if (isPair && added.call < nextTakes.firstReturn) stack.push([before | (1n << BigInt(e)), withTake]);
       }
     }

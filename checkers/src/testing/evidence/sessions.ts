@@ -43,8 +43,8 @@ export function findSessionError(
 }
 
 /**
- * Verifies that an operation of the anomaly read an impossible value: one that was never written, that only a failed
- * operation wrote, or that the reader itself wrote later.
+ * Verifies that an operation of the anomaly read an impossible value. A value is impossible if it was never written,
+ * was written only by a failed operation, or was written later by the reader itself.
  */
 export function findReadError(history: PlainHistory, anomaly: Anomaly): string | undefined {
   const part = counterexampleOf(history, anomaly.operations);

@@ -9,9 +9,10 @@ import type { PlainHistory } from './plain-history.ts';
 import { precedenceOf, tryOrders } from './try-orders.ts';
 
 /**
- * Verifies that the transactions of an anomaly violate a requirement, regardless of the rest of the history. The proof
- * can be their own reads, a cycle whose edges all follow from the history, or the fact that no order explains their
- * reads. Returns `undefined` if the violation is proven, and an error message otherwise.
+ * Verifies that the transactions of an anomaly violate an isolation requirement, regardless of the rest of the history.
+ * There are three possible proofs: the transactions' reads show the violation directly, the history supports every edge
+ * of a cycle, or no order explains the reads. Returns `undefined` if the violation is proven, and an error message
+ * otherwise.
  */
 export function findEvidenceError(
   history: PlainHistory,

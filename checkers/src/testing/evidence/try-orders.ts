@@ -1,7 +1,7 @@
 import type { Family } from '../../transactions/levels.ts';
 import { NOTHING, type Row, type Step } from './plain-history.ts';
 
-/** The rules for {@link tryOrders}: which orders are allowed, and how transactions read. */
+/** The rules for {@link tryOrders}, which determine the allowed orders and whether transactions read from snapshots. */
 export interface OrderConstraints {
   /** Whether `a` must take effect before `b`, provided that both take effect. */
   readonly precedes: (a: Row, b: Row) => boolean;
@@ -126,8 +126,8 @@ function executeOn(program: Program, store: Store): Store | undefined {
 }
 
 /**
- * Returns the precedence relation that session order or real time imposes. `rows` must be in history order. If two
- * operations of a process overlap, their session does not order them.
+ * Returns the precedence relation that session order or real time imposes. `rows` must be in history order. Session
+ * order does not apply to two overlapping operations of the same process.
  */
 export function precedenceOf(family: Family, rows: readonly Row[]): OrderConstraints['precedes'] {
   const position = new Map(rows.map(({ id }, i) => [id, i]));

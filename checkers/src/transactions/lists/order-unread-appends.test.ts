@@ -62,9 +62,9 @@ test('the results for snapshot isolation agree with brute force if appends were 
         ['strong session snapshot isolation', 'sessions'],
         ['strong snapshot isolation', 'real time'],
       ] as const) {
-        // For a violation, we require only that the level is not proven. About one violation in several thousand stays
-        // undecided, because the known dependencies allow the level, although every order of the unread appends
-        // violates it.
+        // If the history violates the level, we require only that the checker does not report the level as proven.
+        // About one violation in several thousand stays undecided: the known dependencies are consistent with the
+        // level, but every order of the unread appends violates it.
         if (snapshotIsolatedByForce(txns, keep)) expect([level, levels[level]]).toEqual([level, 'proven']);
         else expect([level, levels[level]]).not.toEqual([level, 'proven']);
       }

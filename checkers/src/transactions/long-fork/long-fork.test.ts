@@ -79,8 +79,8 @@ test('a key that was written twice proves no fork', () => {
 });
 
 /**
- * Looks for a long fork by its definition: two reads of the same two keys, where each read saw a write that the other
- * read missed.
+ * Looks for a long fork by applying its definition: two reads cover the same two keys, and each saw a write that the
+ * other missed.
  */
 function forked(history: History): boolean {
   const found = [...history]
@@ -156,8 +156,8 @@ function simulated(seed: number, keys: number, forks: boolean): History {
 }
 
 /**
- * Creates a fork by inverting the result of a read that saw only some of the writes, so that it sees the other writes
- * instead.
+ * Creates a long fork by inverting the result of a read that saw only some of the writes. The read then sees exactly
+ * the writes that it originally missed.
  */
 function forkLast(history: History): void {
   const last = [...history].findLast(({ f, outcome, output }) => {

@@ -45,7 +45,10 @@ function step(before: Table, { input, output }: Operation): Table | undefined {
   return output === undefined || JSON.stringify(results) === JSON.stringify(output) ? table : undefined;
 }
 
-/** Generates transactions that each read the table as it was up to two transactions earlier. All values are unique. */
+/**
+ * Generates transactions that read stale snapshots of a table. A snapshot is up to two transactions old. All values are
+ * unique.
+ */
 const transactions = (writes: readonly string[], initial?: Table) =>
   fc
     .array(

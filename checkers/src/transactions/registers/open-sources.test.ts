@@ -111,8 +111,8 @@ test('a long history with deletes and old snapshots is decided at snapshot isola
 test('a read of a deleted key is attributed to a recent delete that timed out, not to a much older one', () => {
   const load = { transactions: 3000, steps: 4, keys: 300, deletes: 0.2, timeouts: 0.05, seed: 1 };
   const txns = fromSimulation(replicatedHistory({ store: 'snapshot', ...load }));
-  // This clock advances only when it is read, so the deadline limits how many steps the checker may spend on correcting
-  // wrong guesses about which write a read observed.
+  // This clock advances only when it is read, so the deadline limits work rather than time. The checker guesses which
+  // write each read observed, and we want to bound the steps that it spends on correcting wrong guesses.
   let readings = 0;
   const context = { ...unlimited(), deadline: 1000, now: () => readings++ };
   expect(checkRwRegister(txns, { level: 'snapshot isolation' }, context).valid).toBe(true);

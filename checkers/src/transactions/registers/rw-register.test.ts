@@ -139,7 +139,10 @@ const requirements = fc.record({
   family: fc.constantFrom('data', 'process' as const),
   snapshot: fc.boolean(),
 });
-/** Generates small histories whose only possible problem is the order of their transactions. */
+/**
+ * Generates small histories without read anomalies, so that their validity depends only on whether the transactions
+ * have a legal order.
+ */
 const orderProblems = fc
   .tuple(seeds, fc.constantFrom(0, 0.3))
   .map(([seed, unknown]) => {

@@ -29,8 +29,8 @@ export function snapshotIsolatedByForce(
 }
 
 /**
- * Decides the isolation levels up to read atomic by trying all orders of the transactions. Each read must return a
- * state that some earlier transaction produced, and the reads must not show the anomaly `forbidden`.
+ * Checks the weak isolation levels, up to read atomic, by trying all orders of the transactions. Each read must return
+ * a state that some earlier transaction produced, and the reads must not show the anomaly `forbidden`.
  */
 export function committedByForce(
   txns: Transactions,
@@ -65,7 +65,10 @@ export function committedByForce(
   );
 }
 
-/** A read of another transaction's data. `state` is the number of the first state that explains the result. */
+/**
+ * A read of data that another transaction wrote. `state` is the index of the first database state that matches the
+ * result.
+ */
 interface StateRead {
   readonly key: number;
   readonly state: number;

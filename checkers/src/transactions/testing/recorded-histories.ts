@@ -15,8 +15,8 @@ export interface Recorded {
 export const recordedAt: string | undefined = process.env['LABRYS_HISTORIES'];
 
 /**
- * Returns the entries of one set of recorded histories. If the collection is not available, the result is empty, so
- * that the tests can be skipped with a reason.
+ * Returns the entries for one set in the collection of recorded histories. If the collection is not available, the
+ * result is empty, so that the caller can skip its tests and say why.
  */
 export function recorded(set: string): Recorded[] {
   if (recordedAt === undefined || !existsSync(`${recordedAt}/MANIFEST.json`)) return [];

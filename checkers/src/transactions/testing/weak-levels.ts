@@ -8,8 +8,8 @@ import type { TransactionVerdict } from '../verdict.ts';
 import { committedByForce } from './brute-force.ts';
 
 /**
- * Defines tests that compare a checker with a brute-force search, for the levels from read committed to read atomic.
- * `mayBeUndecided` says whether the reason given for an undecided verdict is acceptable.
+ * Defines tests that compare a checker with a brute-force search, for the isolation levels from read committed to read
+ * atomic. `mayBeUndecided` receives the reason for an undecided verdict, and returns whether it is acceptable.
  */
 export function weakLevelsConformance(
   kind: 'append' | 'register',

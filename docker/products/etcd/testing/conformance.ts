@@ -137,7 +137,7 @@ export function etcdConformance(runtime: Runtime): void {
       expect(await other.list(call(''))).toEqual(['renewed']);
       await new Promise((resolve) => setTimeout(resolve, ms / 5));
     }
-    // A different client must be able to renew the lease, because a process may get a new client at any time.
+    // Another client must be able to renew the lease, because Labrys may replace a process's client at any time.
     expect(await other.renew(call('renewed'))).toBe(ms);
     await until(async () => (await other.settled(call(''))).length === 0);
     expect(await owner.renew(call('renewed'))).toBe(false);
@@ -267,7 +267,7 @@ export function etcdConformance(runtime: Runtime): void {
     expect(after[removed]).not.toBe(before[removed]);
     expect({ ...after, [removed]: '' }).toEqual({ ...before, [removed]: '' });
     expect(await (await registers(removed)).read(call('m'))).toBe(2);
-    // Joining a node that is already a ready voter has no effect.
+    // Adding a node to the cluster has no effect if the node is already a voter and is ready.
     await members.join(named(removed), 'voter');
     expect(await memberIds(removed)).toEqual(after);
   });

@@ -21,7 +21,7 @@ export function locksConformance(
   const last = `n${size}`;
 
   test('a lock has one holder until it is released, and fencing tokens increase', async () => {
-    // Use a long lease, because no lease must expire during this test.
+    // Use a long lease, so that it cannot expire during this test.
     const open = (node: string) => locks.openClient(lock, node, { lease: '60000' });
     const [one, other] = await Promise.all([open('n1'), open(last)]);
     const first = await one.acquire(invocation('a'));

@@ -95,9 +95,9 @@ export function natsConformance(runtime: Runtime): void {
 }
 
 /**
- * Defines a test that shows that a power failure destroys acknowledged messages. The runtime must have the capability
- * `disk`. The test needs its own cluster, because for some seconds after another test's fault, all servers may be ready
- * but still report a leader that is gone.
+ * Defines a test showing that a power failure destroys acknowledged messages. The runtime must have the capability
+ * `disk`. The test needs its own cluster, because for a few seconds after another test's fault, all servers may be
+ * ready while still reporting the former leader.
  */
 export function natsPowerFailure(runtime: Runtime): void {
   const nats = testCluster(system, runtime, { options, failingDisks: true });

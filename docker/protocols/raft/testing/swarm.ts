@@ -38,7 +38,8 @@ export interface SwarmResult {
 
 type Registers = Pick<StateMachineOperations, 'read' | 'write'>;
 
-// Raft as a system. A stub can stand in for the workload, because the client uses only the workload's name.
+// The system definition for Raft. A stub can stand in for the workload, because the client uses only the workload's
+// name.
 const system = kitSystem({
   name: 'raft',
   module: new URL('../raft.ts', import.meta.url),

@@ -19,8 +19,8 @@ interface Zone {
  *
  * All written values are distinct, so each read belongs to exactly one write. The *zone* of a value is the interval
  * between the first return and the last call among its operations (Gibbons & Korach 1997). If the return comes first,
- * the register must have held the value throughout the zone. Two zones of this kind must not overlap, and neither may
- * contain any other zone.
+ * the register must have held the value throughout the zone. Such a zone must not overlap another zone of the same
+ * kind, and must not contain a zone of any kind.
  */
 export function notLinearizable(operations: readonly RegisterOperation[]): string | undefined {
   const zones = new Map<number | null, Zone>([

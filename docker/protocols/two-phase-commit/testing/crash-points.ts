@@ -16,7 +16,9 @@ type Step =
 export type CrashPoint = (step: Step) => 'crash' | 'crash later' | undefined;
 
 export interface CrashResult {
-  /** How long n2 and n3 were in doubt, which means that they had voted yes but did not know the decision. */
+  /**
+   * How long n2 and n3 were in doubt. A participant is in doubt when it has voted yes but does not know the decision.
+   */
   readonly inDoubtMs: readonly number[];
   /** The final decisions of n2 and n3. */
   readonly decisions: readonly string[];

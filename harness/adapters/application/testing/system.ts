@@ -22,7 +22,7 @@ const chargedOnce = application({
 });
 
 /**
- * An application with careless invariants, which mistake a failed request for a wrong result. Each does so in a
+ * An application with carelessly written invariants. Each of them mistakes a failed request for a wrong result, in a
  * different way.
  */
 const careless = application({

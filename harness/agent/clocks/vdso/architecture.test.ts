@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { arm64 } from './arm64.ts';
 import { x64 } from './x64.ts';
 
-/** Creates an image that has a function at the offset `at`, which begins with the given instructions. */
+/** Creates a vDSO image with a function at the offset `at`. The function begins with the instructions in `hex`. */
 function imageWith(hex: string, at: number): Buffer {
   const image = Buffer.alloc(8192, 0x90);
   Buffer.from(hex.replaceAll(' ', ''), 'hex').copy(image, at);
@@ -23,8 +23,8 @@ describe('x64', () => {
   });
 
   test.each([
-    // Each row has the start of a kernel function as compiled by gcc or clang, and the instructions in it that can be
-    // relocated.
+    // Each row gives the first instructions of a kernel function, as compiled by gcc or clang, and then the subset of
+    // them that can be relocated.
     ['55 4889e5 4156 53 4883e4f0', '55 4889e5 4156'],
     ['4883ec18 4989f8', '4883ec18 4989f8'],
     ['f30f1efa 55 4889e5 4157', '55 4889e5 4157'],

@@ -17,7 +17,7 @@ describe.skipIf(unless !== '')(`the shaper’s parsers${unless}`, () => {
   const scratch = testFolder('fuzz');
 
   /**
-   * This test uses a random seed, and prints it on failure. To repeat a run, use
+   * This test uses a random seed, and prints it on failure. To reproduce a failure, pass the seed as in
    * `FC_SEED=7 npm run test:unit -- shaper`.
    */
   test('survive malformed input', async () => {

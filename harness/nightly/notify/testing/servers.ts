@@ -37,7 +37,9 @@ export interface Issue {
  */
 export async function githubServer() {
   const issues: Issue[] = [];
-  /** Error responses that the server gives to the next requests instead of handling them. */
+  /**
+   * A queue of error responses. While it is not empty, the server returns the next error instead of handling a request.
+   */
   const failures: Answer[] = [];
   const server = await serve(({ method, url = '', headers }, given): Answer => {
     if (failures.length > 0) return failures.shift() as Answer;

@@ -2,8 +2,9 @@ import { findCompose } from '../compose/program.ts';
 import { connect, type Engine } from '../engine/engine.ts';
 
 /**
- * The environment of tests that need a Docker engine. Use it as in `describe.skipIf(!engine)(`etcd on
- * docker${unless}`, …)`.
+ * The environment of tests that need a Docker engine. A typical use is:
+ *
+ *     describe.skipIf(!engine)(`etcd on docker${unless}`, …)
  */
 export interface TestEnvironment {
   readonly engine: Engine | undefined;

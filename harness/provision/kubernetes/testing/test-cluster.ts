@@ -4,8 +4,8 @@ import { isRunning } from '../maintenance.ts';
 
 /**
  * Finds the Kubernetes cluster that KUBECONFIG points to. If there is none, the tests are skipped, and `unless` gives
- * the reason as a suffix for their titles. LABRYS_TEST_CLUSTER may name a program that copies images to the cluster's
- * machines, which is called as `PROGRAM load IMAGE`.
+ * the reason as a suffix for their titles. LABRYS_TEST_CLUSTER can specify a program that copies images to the
+ * cluster's machines. That program is called as `PROGRAM load IMAGE`.
  */
 export async function findTestCluster(): Promise<{
   readonly cluster: KubernetesCluster | undefined;

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { quote } from './quote.ts';
 
-/** Generates words that consist mostly of characters that are special in shells. */
+/** Generates command arguments that consist mostly of shell metacharacters. */
 const word = fc.string({
   unit: fc.oneof(
     fc.constantFrom(...'\'"`$\\ \n\t;&|<>(){}[]*?!#~=%^-'),

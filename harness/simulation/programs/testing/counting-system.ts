@@ -3,7 +3,10 @@ import sessions from 'labrys/workloads/sessions';
 import { countCall } from '../../../kit/testing/counting-protocol.ts';
 import store from './store-system.ts';
 
-/** A system whose clients never contact a node. Each read returns its own position among the calls of its session. */
+/**
+ * A system whose clients never contact a node. Each read returns the number of calls that its session has made,
+ * including the read itself.
+ */
 export default defineSystem({
   ...store,
   name: 'counting',

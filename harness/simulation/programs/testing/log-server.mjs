@@ -5,7 +5,8 @@ import { open, readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 
 const { BUG } = process.env;
-// We detect a reused thread by marking a plain function, because nothing resets the properties of functions.
+// We detect a reused thread by setting a property on a built-in function, because the simulation does not reset such
+// properties between incarnations.
 const isReused = Math.abs.left === true;
 Math.abs.left = true;
 if (BUG === 'wears-its-thread') Math.abs.lives = (Math.abs.lives ?? 0) + 1;

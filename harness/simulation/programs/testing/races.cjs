@@ -1,5 +1,6 @@
-// Runs races, in which Linux and Node may behave in any of several ways, and prints the behaviors that it observed. The
-// program works in the current directory. When it is started there for a second time, it runs the cases in `afterExit`.
+// Exercises race conditions, in which Linux and Node may behave in any of several ways, and prints the observed
+// behaviors. The program uses the current directory. When it is started there for a second time, it runs the cases in
+// `afterExit`.
 const crypto = require('node:crypto');
 const dns = require('node:dns');
 const { once } = require('node:events');
@@ -56,7 +57,8 @@ function firstByte() {
 }
 
 /**
- * Starts a write, closes its descriptor with `close`, and opens another file. Returns the file that the write reached.
+ * Starts a write, closes its file descriptor with `close`, and opens another file. Returns the name of the file that
+ * received the data.
  */
 async function fileOfLateWrite(close) {
   const first = fs.openSync('first', 'w');

@@ -13,7 +13,7 @@ function show(compute) {
   }
   console.log(String(compute).replaceAll(/\s+/g, ' '), '→', text);
 }
-// We omit the size of the WAL index, because it grows in memory pages, which are larger in WebAssembly.
+// We omit the size of the WAL index, because it grows one memory page at a time, and pages are larger in WebAssembly.
 const files = () => readdirSync('.').map((name) => `${name} ${name.endsWith('-shm') || statSync(name).size}`);
 
 const db = new DatabaseSync('db');

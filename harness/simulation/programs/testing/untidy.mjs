@@ -35,7 +35,8 @@ fetch(`${url}/never`).catch((error) => {
 // This request is still in progress when the program is killed.
 setTimeout(() => fetch(`${url}/never`).catch(() => say('too late')), 90_000);
 
-// Properties that one built-in module adds to another must still be present.
+// Some built-in modules add properties to other built-in modules. These properties must still be present in a reused
+// thread.
 const names = builtinModules.filter(
   (name) => !/^(node:|_|internal|domain|inspector|repl|trace_events|module|process)/.test(name),
 );

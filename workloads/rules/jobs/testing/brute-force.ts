@@ -25,7 +25,8 @@ interface State {
   /** The jobs, in the order in which they were added. */
   readonly jobs: readonly StoredJob[];
   /**
-   * The ids of the adds and cancels that have taken effect, and of the attempts for which a job has been handed out.
+   * The ids of the operations that the queue has already processed. An add or a cancel is listed once it has taken
+   * effect, and an attempt once its job has been handed out.
    */
   readonly applied: readonly number[];
 }

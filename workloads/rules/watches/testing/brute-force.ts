@@ -5,9 +5,9 @@ import type { Beginning, WatchEvent } from '../watchers.ts';
  * Returns whether the observations of all watchers can be explained by a single order of the updates that respects real
  * time. It tries every such order.
  *
- * Each process is a watcher. Its first response is the state after some of the updates, and its later events are the
- * changes from that state onward: either all of them or, if they are coalesced, only some. If watchers begin `now`, the
- * first response is empty, and no event may come from a write that completed before the watcher began.
+ * Each process is a watcher. Its first response is the state after some of the updates. Its later events are the
+ * changes from that state onward, although some may be missing if events are coalesced. If `begins` is `now`, the first
+ * response is empty, and no event may come from a write that completed before the watcher began.
  */
 export function isExplained(
   history: History,

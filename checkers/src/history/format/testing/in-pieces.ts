@@ -1,6 +1,6 @@
 import type { Pieces } from '../source.ts';
 
-/** Presents a text as if it were a file that is read in pieces of `length` bytes. All pieces share one buffer. */
+/** Presents a string as if it were a file that is read in chunks of `length` bytes. All chunks share one buffer. */
 export function inPieces(text: string, length: number): Pieces {
   const bytes = new TextEncoder().encode(text);
   const piece = new Uint8Array(length);

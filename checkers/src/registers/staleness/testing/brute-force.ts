@@ -31,9 +31,9 @@ export function leastK(history: History, initial: unknown = null, most: number =
 }
 
 /**
- * Returns the smallest time, in nanoseconds, by which all reads would have to begin earlier to make the history
- * linearizable, or `Infinity` if no time is enough. It tries every difference between the call of a read and an earlier
- * return.
+ * Returns how much earlier all reads would have to begin, at a minimum, for the history to be linearizable. The result
+ * is in nanoseconds, and is `Infinity` if no shift is enough. The candidates are the gaps between the call of a read
+ * and any earlier return.
  */
 export function leastDelta(history: History): number {
   const ops = [...history];

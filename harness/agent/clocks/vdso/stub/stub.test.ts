@@ -62,7 +62,10 @@ const skewedClock = fc.record({
 });
 type SkewedClock = { readonly count: number; readonly ring: readonly Segment[] };
 
-/** Most of the generated times are close to the start of a segment, where bugs are most likely. */
+/**
+ * Generates requests for the time. Most of the generated times are close to a change of the clock's skew, where bugs
+ * are most likely.
+ */
 const request = fc
   .record({
     clock: fc.constantFrom(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11),
@@ -91,8 +94,8 @@ function expected({ clock, wall, monotonic, t }: Request): string {
 }
 
 /**
- * Returns the newest segment that has begun, among the last three. We ignore the fourth slot of the ring, because a
- * writer may be overwriting it.
+ * Returns the clock segment, that is, the skew settings, that applies at time `t`. This is the newest of the last three
+ * segments that has already begun. We ignore the ring buffer's fourth slot, because a writer may be overwriting it.
  */
 function currentSegment({ count, ring }: SkewedClock, t: bigint): Segment {
   const newestFirst = [0, 1, 2].map((back) => ring[(count - back + 4) % 4] as Segment);
