@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { causal } from './causal/causal.ts';
 import { check, counter } from './index.ts';
 import { restrictTo } from './restrict-to.ts';
 import type { HistoryEvent } from './history.ts';
@@ -54,4 +55,23 @@ test('a history without other operations is not copied', async () => {
   });
   expect(await observed.check(history, unlimited())).toMatchObject({ valid: true });
   expect(given[0]).toBe(history.input);
+});
+
+test('the steps of a causal chain refer to the whole history', async () => {
+  const events = [
+    { process: 0, f: 'ping' },
+    { process: 0, f: 'write', value: 1 },
+    { process: 0, f: 'ping' },
+    { process: 1, f: 'read', result: 1 },
+    { process: 1, f: 'read', result: null },
+  ].flatMap(({ result, ...call }) => [
+    { ...call, key: 'x', type: 'invoke' as const },
+    { ...call, key: 'x', type: 'ok' as const, value: result === undefined ? call.value : result },
+  ]);
+  const [anomaly] = (await check(events, restrictTo(['write', 'read'], causal()))).anomalies;
+  expect(anomaly.chain).toMatchObject([
+    { operation: 1 },
+    { operation: 3, readFrom: [1] },
+    { operation: 4, missed: [1] },
+  ]);
 });

@@ -1,4 +1,4 @@
-import type { Anomaly, Checker, Verdict } from './checker.ts';
+import type { Anomaly, Checker, Extent, Verdict } from './checker.ts';
 import type { History, Operations, UntypedOperations } from './history.ts';
 import { anyHistory, dataOf, historyWith, select } from './history/table.ts';
 import { asTransaction, withMentions } from './phrase.ts';
@@ -51,20 +51,27 @@ export function withOriginalIds(verdict: Verdict, rows: ArrayLike<number> | unde
     ...(found.cycle && {
       cycle: found.cycle.map((step) => ({ ...step, from: id(step.from), to: id(step.to) })),
     }),
+    ...(found.chain && {
+      chain: found.chain.map((step) => ({
+        ...step,
+        operation: id(step.operation),
+        readFrom: step.readFrom.map(id),
+        missed: step.missed.map(id),
+      })),
+    }),
   });
   const original = (found: Anomaly): Anomaly =>
     withMentions(renumbered(found), (mention) =>
       mention.operation === undefined ? mention : asTransaction(id(mention.operation)),
     );
+  const originalExtent = (extent: Extent): Extent =>
+    extent.example ? { ...extent, example: original(extent.example) } : extent;
   return {
     ...verdict,
     anomalies: verdict.anomalies.map(original),
     ...(verdict.allowed && { allowed: verdict.allowed.map(original) }),
-    ...(verdict.extents && {
-      extents: verdict.extents.map((each) =>
-        each.example ? { ...each, example: original(each.example) } : each,
-      ),
-    }),
+    ...(verdict.extents && { extents: verdict.extents.map(originalExtent) }),
+    ...(verdict.unseen && { unseen: originalExtent(verdict.unseen) }),
     ...(verdict.proof && {
       proof: verdict.proof.map((order) => ({ ...order, operations: order.operations.map(id) })),
     }),
