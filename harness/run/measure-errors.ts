@@ -148,8 +148,8 @@ function withDelayedReads(workload: AnyWorkload, waitMs: number): AnyWorkload {
   if (final === undefined) return workload;
   return {
     ...workload,
-    final(options, random) {
-      const source = generatorOf(final(options, random));
+    final(...args) {
+      const source = generatorOf(final(...args));
       let began: number | undefined;
       return {
         next(turn) {
