@@ -121,7 +121,9 @@ export class Stream {
   ): Promise<{ readonly number: number; readonly value: number } | undefined> {
     return await this.request(signal, async ({ manager }) => {
       const from = this.#settings.options['reads'] === 'direct' ? manager.direct : manager.streams;
-      const message = await from.getMessage(STREAM, { last_by_subj: subject }).catch(nullIfGone);
+      const message = await from
+        .getMessage(STREAM, { last_by_subj: subject })
+        .catch((error: unknown) => nullIfGone(manager, error));
       return message === null ? undefined : { number: message.seq, value: Number(message.string()) };
     });
   }
@@ -132,9 +134,14 @@ export class Stream {
    */
   async all(subject: string, signal: AbortSignal): Promise<readonly number[]> {
     return await this.request(signal, async ({ stream, manager }) => {
-      const stored = await manager.streams.info(STREAM, { subjects_filter: subject }).catch(nullIfGone);
-      // While the stream has no leader, any replica may respond with its own count, which could be stale.
-      if (stored?.cluster && !stored.cluster.leader) throw new NotApplied('only a replica responded');
+      const stored = await manager.streams
+        .info(STREAM, { subjects_filter: subject })
+        .catch((error: unknown) => nullIfGone(manager, error));
+      // A replica may respond with its own count, which could be stale, while the stream has no leader or if the replica
+      // has just been recreated. The response lists every member except the responder as a replica.
+      const { leader, replicas = [] } = stored?.cluster ?? {};
+      if (stored?.cluster && (!leader || replicas.some(({ name }) => name === leader)))
+        throw new NotApplied('only a replica responded');
       const count = stored?.state.subjects?.[subject] ?? 0;
       if (count === 0) return [];
       const { name } = await manager.consumers.add(STREAM, {
@@ -240,9 +247,12 @@ const codeOf = (error: unknown): unknown => (error as { readonly code?: unknown 
 
 /**
  * Turns a "stream not found" error into null, and rethrows other errors. If the cluster has lost the stream, clients
- * should see it as empty.
+ * should see it as empty. A server that has lost only its own data reports the same error until it has caught up, so we
+ * confirm the loss with the list of streams, which comes from the cluster's leader.
  */
-function nullIfGone(error: unknown): null {
-  if (codeOf(error) === STREAM_NOT_FOUND) return null;
-  throw error;
+async function nullIfGone(manager: JetStreamManager, error: unknown): Promise<null> {
+  if (codeOf(error) !== STREAM_NOT_FOUND) throw error;
+  if ((await manager.streams.names().next()).includes(STREAM))
+    throw new NotApplied('a server did not know the stream', { cause: error });
+  return null;
 }
