@@ -1,6 +1,4 @@
-import { existsSync } from 'node:fs';
-import { homedir } from 'node:os';
-import { delimiter, join, resolve } from 'node:path';
+import { join } from 'node:path';
 import {
   commandPath,
   EnvironmentError,
@@ -12,9 +10,8 @@ import {
   usesImages,
 } from 'labrys';
 import { debianImage, type DebianVersions, type Image } from './debian-image.ts';
+import { AUTO, envOfInstalled, installCommand } from './installed-versions.ts';
 
-/** The value of the `version` option when the test does not request a specific version. */
-const AUTO = 'auto';
 const DIRECTORY = join(import.meta.dirname, 'conda-forge');
 
 /** The versions of a product that conda-forge provides. */
@@ -47,11 +44,6 @@ interface CondaOptions {
    * return stale data after a process pause.
    */
   readonly needsEtcd?: boolean;
-  /**
-   * The Debian package that contains the program. If it is set, local nodes can also run Debian's versions of the
-   * product. Set it only if the program needs no other Debian packages, as is typical of Go programs.
-   */
-  readonly debianPackage?: string;
 }
 
 /**
@@ -65,10 +57,10 @@ interface CondaOptions {
 export function condaVersions(
   name: string,
   usual: string | DebianVersions,
-  { program = name, needsEtcd = false, debianPackage }: CondaOptions = {},
+  { program = name, needsEtcd = false }: CondaOptions = {},
 ): CondaVersions {
   const debian = typeof usual === 'string' ? undefined : usual;
-  const fallback = typeof usual === 'string' ? usual : usual.option.default;
+  const fallback = typeof usual === 'string' ? usual : usual.usual;
 
   // The version must be validated because it becomes part of a path, an image tag and a package specification.
   const validated = (version = AUTO): string | undefined => {
@@ -79,11 +71,9 @@ export function condaVersions(
     });
   };
   const selected: CondaVersions['selected'] = ({ options }) => validated(options['version']);
-  const prefixOf = (version: string): string =>
-    resolve(process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache'), 'labrys/conda', `${name}-${version}`);
   const usesConda: CondaVersions['usesConda'] = (settings) =>
     usesImages(settings.runtime)
-      ? debian?.option.choices?.includes(selected(settings) ?? fallback) !== true
+      ? !Object.hasOwn(debian?.suites ?? {}, selected(settings) ?? fallback)
       : selected(settings) !== undefined;
 
   return {
@@ -93,13 +83,12 @@ export function condaVersions(
       selectsImage: true,
       install(value) {
         const version = validated(value);
-        if (version === undefined || existsSync(join(prefixOf(version), '.complete'))) return undefined;
-        const install = ['bash', join(DIRECTORY, 'install.sh'), prefixOf(version)];
-        const suite = debian?.suites[version];
-        if (debianPackage !== undefined && suite !== undefined)
-          return [...install, debianPackage, version, suite];
-        requireMicromamba();
-        return [...install, name, version];
+        if (version === undefined) return undefined;
+        if (debian?.option.install && Object.hasOwn(debian.suites, version))
+          return debian.option.install(version);
+        const command = installCommand(name, version);
+        if (command !== undefined) requireMicromamba();
+        return command;
       },
     },
     selected,
@@ -119,8 +108,7 @@ export function condaVersions(
           : condaImage(name, version ?? fallback, needsEtcd);
       if (settings.runtime !== 'local') return {};
       if (needsEtcd && commandPath('etcd') === undefined) throw missingCommand('etcd');
-      if (version !== undefined)
-        return { env: { PATH: [join(prefixOf(version), 'bin'), process.env['PATH']].join(delimiter) } };
+      if (version !== undefined) return { env: envOfInstalled(name, version) };
       if (debian === undefined && commandPath(program) === undefined)
         throw new EnvironmentError(`${program}: not on PATH`, {
           hint: `Add --option version=${fallback} to install it with micromamba, or use --runtime docker.`,

@@ -37,3 +37,22 @@ test.each([
 ])('rejects version=%s if the node reports %s', async (wanted, reported, message) => {
   await expect(versionOf(wanted, reported)).rejects.toThrow(message);
 });
+
+/** Queries the version of a system in containers, of which only the second runs the program that has versions. */
+const versionInContainers = (wanted: string): Promise<string | undefined> =>
+  systemVersion({
+    system: {
+      options: { version: { about: '', default: 'auto', selectsImage: true } },
+      version: async ({ name }: { name: string }) => (name === 'n2' ? '2.15.2' : undefined),
+    },
+    settings: { options: { version: wanted } },
+    cluster: { nodes: ['n1', 'n2'].map((name) => ({ name, image: 'an-image' })) },
+    time: realTime(),
+    signal: new AbortController().signal,
+  } as unknown as DriveRequest);
+
+test('an image must contain the requested version, unless that version is only a name', async () => {
+  await expect(versionInContainers('2.15.1')).rejects.toThrow('n2 runs version 2.15.2');
+  expect(await versionInContainers('2.15')).toBe('2.15.2');
+  expect(await versionInContainers('latest')).toBe('an-image');
+});

@@ -10,26 +10,43 @@ const ATTEMPTS = 3;
 
 /**
  * Queries the first node for the version of the system under test. If the node reports none, the name of its image is
- * returned instead. Throws an {@link EnvironmentError} if Labrys installed a version for the test and the node does not
- * report that version.
+ * returned instead.
+ *
+ * If `--option version` requests a version, this function throws an {@link EnvironmentError} unless a node confirms it.
+ * That applies to containers too, because the packages from which an image is built can change.
  */
 export async function systemVersion(request: DriveRequest): Promise<string | undefined> {
-  const { system, settings, cluster } = request;
-  const [node] = cluster.nodes;
-  if (node === undefined) return undefined;
+  const { nodes } = request.cluster;
+  const wanted = requestedVersion(request);
+  const [first] = nodes;
+  if (first === undefined) return undefined;
+  if (wanted === undefined) return await versionAt(first, request);
+  const mismatch = (problem: string): Error =>
+    new EnvironmentError(`--option version=${wanted}: ${problem}`, {
+      hint: 'The verdict might apply to a different version. Check which program the recipe starts.',
+    });
+  // Try every node several times, because some nodes may run other programs, and a busy node may not respond in time.
+  for (let i = 0; i < ATTEMPTS; i++)
+    for (const node of nodes) {
+      const reported = await reportedVersion(node, request);
+      if (reported === undefined) continue;
+      if (isVersion(reported, wanted)) return reported;
+      throw mismatch(`${node.name} runs version ${reported}`);
+    }
+  throw mismatch(`${first.name} does not report its version`);
+}
+
+/**
+ * Returns the version that `--option version` requests, if the nodes can confirm it. They cannot if the system has no
+ * way to query them, or if the value is a name such as `latest`. A version that Labrys installs must always be
+ * confirmed.
+ */
+function requestedVersion({ system, settings }: DriveRequest): string | undefined {
   const [option, wanted] = [system.options?.['version'], settings.options['version']];
-  const isRequired = option?.install !== undefined && wanted !== undefined && wanted !== option.default;
-  let reported = await versionAt(node, request);
-  // Try several times, because a busy node may not respond in time, and the test cannot run unless the version is
-  // confirmed.
-  for (let i = 1; isRequired && reported === undefined && i < ATTEMPTS; i++)
-    reported = await versionAt(node, request);
-  if (isRequired && !isVersion(reported ?? '', wanted))
-    throw new EnvironmentError(
-      `--option version=${wanted}: ${node.name} ${reported === undefined ? 'does not report its version' : `runs version ${reported}`}`,
-      { hint: 'The verdict might apply to a different version. Check which program the recipe starts.' },
-    );
-  return reported;
+  if (option === undefined || wanted === undefined || wanted === option.default) return undefined;
+  return option.install !== undefined || (system.version !== undefined && /^\d/.test(wanted))
+    ? wanted
+    : undefined;
 }
 
 /**
@@ -43,16 +60,21 @@ const isVersion = (reported: string, wanted: string): boolean =>
  * Returns the version that a node reports or, failing that, the name of its image. Rejects only if the run is
  * interrupted.
  */
-export async function versionAt(
+export const versionAt = (node: Node, request: DriveRequest): Promise<string | undefined> =>
+  reportedVersion(node, request, node.image);
+
+/** Returns the version that a node reports, `fallback` if it has none to report, or undefined if the query fails. */
+async function reportedVersion(
   node: Node,
   { system, settings, time, signal, log }: DriveRequest,
+  fallback?: string,
 ): Promise<string | undefined> {
   try {
     const version = await withTimeout(
       time,
       timeoutMs,
       signal,
-      async (limit) => (await system.version?.(node, { settings, time, signal: limit })) ?? node.image,
+      async (limit) => (await system.version?.(node, { settings, time, signal: limit })) ?? fallback,
     );
     return version === undefined ? undefined : escapeControls(version.trim()).slice(0, MAX_LENGTH);
   } catch (error) {

@@ -37,7 +37,7 @@ if [ -n "$suite" ]; then
     exit 1
   fi
   dpkg-deb --extract ./*.deb "$prefix"
-  ln -s usr/bin "$prefix/bin"
+  if [ -d "$prefix/usr/sbin" ]; then ln -s usr/sbin "$prefix/bin"; else ln -s usr/bin "$prefix/bin"; fi
   rm -rf "$prefix/apt"
 elif ! micromamba create --yes --prefix "$prefix" --override-channels --channel conda-forge "$package=$version" > /dev/null; then
   rm -rf "$prefix"

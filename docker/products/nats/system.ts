@@ -15,11 +15,16 @@ const REQUEST_TIMEOUT_MS = 1_000;
 /** JetStream keeps at most five replicas of a stream. */
 const MAX_REPLICAS = 5;
 
-const versions = debianVersions('nats', import.meta.dirname, {
-  '2.10.27': 'trixie',
-  '2.15.1': 'sid',
-  '2.9.10': 'bookworm',
-});
+const versions = debianVersions(
+  'nats',
+  import.meta.dirname,
+  {
+    '2.10.27': 'trixie',
+    '2.15.1': 'sid',
+    '2.9.10': 'bookworm',
+  },
+  'nats-server',
+);
 
 export default defineSystem({
   name: 'nats',
@@ -71,7 +76,7 @@ export default defineSystem({
         )}\n`,
         [`jetstream/${PEERS_FILE}`]: peersOf(members),
       },
-      ...versions.imageOf(options),
+      ...versions.recipeOf(settings),
     };
   },
   /** A node is ready when it knows the leader of the cluster and, once the stream exists, the leader of the stream. */

@@ -38,8 +38,6 @@ export default defineSystem({
   options: {
     ...orderServices.options,
     ...(commit && { commit }),
-    // The `version` option, which selects PostgreSQL's version, works only in containers. With local nodes, Labrys
-    // would verify the version by querying the first node, which in this system does not run PostgreSQL.
     ...(version && {
       version: { ...version, about: 'the version of PostgreSQL, in containers', install: undefined },
     }),
@@ -71,6 +69,8 @@ export default defineSystem({
     else if (number === DATABASE) await postgresql.ready(node, context);
     else await sendOnce(node, 'redis', ['PING'], context);
   },
+  version: async (node, context) =>
+    numberOf(node) === DATABASE ? await postgresql.version?.(node, context) : undefined,
   clients: [
     {
       workload: orders.name,
