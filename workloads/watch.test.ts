@@ -38,3 +38,11 @@ test('watchers ask for progress and trim the log only if the options say so', ()
   expect(inputs({})).toEqual(new Set(['restart']));
   expect(inputs({ progress: 0.1, trim: 0.1 })).toEqual(new Set(['restart', 'progress', 'trim']));
 });
+
+test('no watcher both asks for progress and trims the log', () => {
+  const extra = invocations({ progress: 0.1, trim: 0.1 }, 1).filter(
+    ({ value }) => value === 'progress' || value === 'trim',
+  );
+  for (const own of Map.groupBy(extra, ({ process }) => process).values())
+    expect(new Set(own.map(({ value }) => value)).size).toBe(1);
+});

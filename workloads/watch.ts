@@ -56,7 +56,10 @@ export interface WatchOptions {
    * client is slow, and asks for events only once a second.
    */
   readonly dedicated: number;
-  /** The fraction of watches that ask the system for a progress notification. */
+  /**
+   * The fraction of watches that ask the system for a progress notification. If `trim` is set too, half of the watchers
+   * use this option, and the other half use `trim`.
+   */
   readonly progress: number;
   /** The fraction of watches that first tell the system to discard the events that the watcher has processed. */
   readonly trim: number;
@@ -229,8 +232,8 @@ class Changes implements OperationGenerator<WatchOps> {
     const stall = this.#stallOf(turn);
     if (stall === 'goes on') return mayUpdate ? this.#update(random) : 'wait';
     if (stall === 'ends' || random.fraction() < RESTARTS) return { f: 'watch', value: 'restart' };
-    for (const value of ['progress', 'trim'] as const)
-      if (this.#options[value] > 0 && random.fraction() < this.#options[value]) return { f: 'watch', value };
+    const value = this.#extraRequestOf(turn);
+    if (value && random.fraction() < this.#options[value]) return { f: 'watch', value };
     if (lull === undefined || process % 2 === 0 || lull.replaced.has(process)) return this.#watch(process);
     lull.replaced.add(process);
     return LAST_WATCH;
@@ -258,6 +261,16 @@ class Changes implements OperationGenerator<WatchOps> {
     this.#dedicatedAt.set(node, here + Number(isDedicated));
     this.#roles.set(process, role);
     return role;
+  }
+
+  /**
+   * Returns the additional request that this session's watcher sends from time to time, if the options enable any. Each
+   * watcher uses only one kind, because the checker reports only a watcher's first anomaly, so a bug in one kind of
+   * request would hide a bug in the other.
+   */
+  #extraRequestOf({ process, session = process }: Turn): 'progress' | 'trim' | undefined {
+    const enabled = (['progress', 'trim'] as const).filter((name) => this.#options[name] > 0);
+    return enabled[session % enabled.length];
   }
 
   /** Returns the lull (period without updates) that this turn falls into, if there is one. */

@@ -127,6 +127,10 @@ function between(operations: readonly Operation[], from: number, to: number): re
   return operations.slice(firstAfter(from), firstAfter(to)).filter((one) => one.return < to);
 }
 
+/**
+ * Returns the anomaly for an update that the watcher missed. If the watcher asked for a progress notification just when
+ * the update's event was due, the anomaly has a kind of its own, because that notification is the likely cause.
+ */
 function skip(
   update: Operation,
   { watches }: Watcher,
@@ -137,21 +141,35 @@ function skip(
   const missing = nameOf({ key: update.key as Key, value: update.f === 'delete' ? null : update.input });
   const completed = `${clientName(update)}’s ${update.f} had completed`;
   const event = events.find((each) => (earliestCauseOf(each, updates)?.call ?? -1) > update.return);
-  if (!event) {
-    const [first, last] = [watches[0], watches[watches.length - 1]];
-    const found = anomaly(
-      'skipped event',
+  const [first, last] = [watches[0], event?.watch ?? watches[watches.length - 1]];
+  // The watcher passed the update between the call that returned the last earlier event and the call `last`.
+  const earlier = events.findLast((each) => (each.write?.return ?? Infinity) < update.call)?.watch ?? first;
+  const progress = watches.find(
+    (one) =>
+      one.input === 'progress' &&
+      one.call >= earlier.call &&
+      one.call <= last.call &&
+      one.return > update.call,
+  );
+  const report = (operations: readonly Operation[], text: string): Anomaly => ({
+    ...(progress
+      ? anomaly(
+          'skipped after progress',
+          [...operations, progress],
+          `${text} The watcher had asked for a progress notification${atTime(progress.callTime)}.`,
+        )
+      : anomaly('skipped event', operations, text)),
+    impossible: last.id,
+  });
+  if (!event)
+    return report(
       [last, first, update, ...others],
       `${subject(last)} had caught up with its watch${atTime(last.callTime)} but had never received ${missing}, although ${completed} ${timeApart(last.callTime - update.returnTime, 'earlier')}.`,
     );
-    return { ...found, impossible: last.id };
-  }
   const cause = earliestCauseOf(event, updates) as Operation;
   const gap = timeApart(cause.callTime - update.returnTime, 'earlier');
-  const found = anomaly(
-    'skipped event',
-    [event.watch, update, cause, ...others, ...callsOf(event)],
+  return report(
+    [last, update, cause, ...others, ...callsOf(event)],
     `${receipt(event)} without having received ${missing}, although ${completed} ${gap} than the start of the ${event.write ? `write of ${nameOf(event)}` : `delete of ${event.key}`}.`,
   );
-  return { ...found, impossible: event.watch.id };
 }

@@ -351,3 +351,13 @@ test('a write of unknown outcome that one watcher has received is owed to the ot
   expect((await judge(history)).anomalies).toMatchObject([{ kind: 'skipped event' }]);
   expect((await judge(history, { withinMs: 1000 })).anomalies).toEqual([]);
 });
+
+test.each([
+  ['| |─ watch → [["x",1]] ─| |─ x: write 2 ─| |─ watch progress → [] ─', 'skipped after progress'],
+  ['| |─ watch progress → [["x",1]] ─| |─ x: write 2 ─| |─ watch → [] ─', 'skipped event'],
+])('a skipped event is blamed on a progress request only if it was due then (%#)', async (middle, kind) => {
+  const history = historyFromPicture(
+    `A |─ watch → [] ─| |─ x: write 1 ─${middle}| |─ x: write 3 ─| |─ watch → [["x",3]] ─|`,
+  );
+  expect((await judge(history)).anomalies).toMatchObject([{ kind }]);
+});

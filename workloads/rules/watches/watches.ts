@@ -90,6 +90,7 @@ const EFFECTS = {
   'repeated event': 'received events twice',
   'reordered event': 'received events out of order',
   'skipped event': 'missed events',
+  'skipped after progress': 'missed events after asking for a progress notification',
   'watchers disagree': 'received different events from the others',
   'wrong copy': 'ended with an incorrect copy',
 };
