@@ -1,10 +1,11 @@
-import { type Client, clientsOn, type Settings } from 'labrys';
+import { clientsOn, type Settings } from 'labrys';
 import register from 'labrys/workloads/register';
-import set, { type SetOps } from 'labrys/workloads/set';
+import set from 'labrys/workloads/set';
 import uniqueIds from 'labrys/workloads/unique-ids';
 import { bankOn, counterOn, listAppendOn } from '../versioned-store.ts';
 import { type EtcdApi, connectTo, decode, encode } from './api.ts';
 import { etcdStore } from './store.ts';
+import { writerOn } from './writes.ts';
 
 interface RangeResponse {
   readonly kvs?: readonly {
@@ -16,7 +17,10 @@ interface RangeResponse {
 
 const registerKey = (key: string | number): string => encode(`register/${key}`);
 
-const on = clientsOn(({ node }) => connectTo(node.address('client')));
+const on = clientsOn(({ node, settings }) => {
+  const api = connectTo(node.address('client'));
+  return { ...api, put: writerOn(api, settings) };
+});
 
 /** Stores each register under its own etcd key. */
 export const registerClient = on(register, (api, { settings }) => ({
@@ -24,9 +28,7 @@ export const registerClient = on(register, (api, { settings }) => ({
     const { kvs = [] } = await range(api, { key: registerKey(key) }, settings, signal);
     return kvs[0] === undefined ? null : Number(decode(kvs[0].value ?? ''));
   },
-  async write({ key, value, signal }) {
-    await api.request('kv/put', { key: registerKey(key), value: encode(`${value}`) }, signal);
-  },
+  write: ({ key, value, signal }) => api.put(registerKey(key), encode(`${value}`), signal),
   delete: async ({ key, signal }) =>
     void (await api.request('kv/deleterange', { key: registerKey(key) }, signal)),
   /**
@@ -51,7 +53,7 @@ export const registerClient = on(register, (api, { settings }) => ({
  * the whole set at one revision.
  */
 export const setClient = on(set, (api, { settings }) => ({
-  add: adder(api, settings),
+  add: ({ key, value, signal }) => api.put(encode(`set/${key}/${value}`), '', signal),
   async read({ key, signal }) {
     // In ASCII, `0` follows `/`, so this range contains all keys with the prefix.
     const all = { key: encode(`set/${key}/`), range_end: encode(`set/${key}0`), keys_only: true };
@@ -59,24 +61,6 @@ export const setClient = on(set, (api, { settings }) => ({
     return kvs.map((kv) => Number(decode(kv.key).split('/').at(-1)));
   },
 }));
-
-/**
- * Returns the implementation of the set's `add` operation. With the `old-reads` option, each addition also reads from
- * an old snapshot, namely the revision of this client's first write. Once etcd has compacted that revision, the
- * transaction fails and Labrys replaces the client.
- */
-function adder(api: EtcdApi, { options }: Settings): Client<SetOps>['add'] {
-  let revision: string | undefined;
-  return async ({ key, value, signal }) => {
-    const put = { key: encode(`set/${key}/${value}`), value: '' };
-    if (revision !== undefined) {
-      const success = [{ request_range: { key: put.key, revision } }, { request_put: put }];
-      return void (await api.request('kv/txn', { success }, signal));
-    }
-    const { header } = await api.request<{ header: { revision: string } }>('kv/put', put, signal);
-    if (options['old-reads'] === 'yes') revision = header.revision;
-  };
-}
 
 function range(
   api: EtcdApi,

@@ -19,9 +19,8 @@ export const thresholds = {
   'history-seconds': {
     about: 'for how many seconds old revisions are kept before etcd compacts them by itself; 0: forever',
     default: '0',
-    // Most tests in a swarm disable compaction, because a compaction cancels any watch that is lagging. Tests with the
-    // option `old-reads` always enable compaction, because they are meant to read a revision that has been compacted.
-    variations: (options) => (options['old-reads'] === 'yes' ? ['1', '3'] : ['0', '0', '0', '2']),
+    // Most tests in a swarm disable compaction, because a compaction cancels any watch that is lagging.
+    variations: ['0', '0', '0', '2'],
   },
   'compaction-batch': {
     about: 'how many revisions a compaction deletes in one transaction',

@@ -14,6 +14,9 @@ const WAIT_MS = 500;
 /**
  * Uses etcd's own lock service. Each attempt gets its own lease, which is never renewed. Revoking the lease releases
  * the lock, or removes the client from the lock's queue. The protected resource does not check who holds the lock.
+ *
+ * The fencing token is the revision that created the holder's key. Leases are too short to outlast a restart, so only
+ * increasing tokens can show that etcd remembers its locks after a kill.
  */
 export const lockClient = clientsOn(({ node }) => connectTo(node.address('client')))(
   lock,
@@ -36,8 +39,21 @@ export const lockClient = clientsOn(({ node }) => connectTo(node.address('client
           signal,
         );
         const request = { name: encode(`lock/${key}`), lease };
+        let token: string | undefined;
         try {
-          await requestOnce(node, { settings, time, signal }, 'lock/lock', request, WAIT_MS);
+          const owner = await requestOnce<{ key: string }>(
+            node,
+            { settings, time, signal },
+            'lock/lock',
+            request,
+            WAIT_MS,
+          );
+          const { kvs } = await api.request<{ kvs?: readonly { create_revision: string }[] }>(
+            'kv/range',
+            { key: owner.key },
+            signal,
+          );
+          token = kvs?.[0]?.create_revision;
         } catch {
           // The failed lock request may still have acquired the lock, so revoke its lease. If the revocation fails too,
           // the outcome of the operation is unknown.
@@ -46,8 +62,10 @@ export const lockClient = clientsOn(({ node }) => connectTo(node.address('client
           });
           return false;
         }
+        // The key is missing if the lease has already expired.
+        if (token === undefined) return false;
         leases.set(key, lease);
-        return [null, 1000 * Number(TTL)] as const;
+        return [Number(token), 1000 * Number(TTL)] as const;
       },
       async use({ key, signal }) {
         await api.request('kv/put', { key: encode(`guarded/${key}`), value: '' }, signal);

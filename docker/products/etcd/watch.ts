@@ -62,12 +62,14 @@ export const watchClient = watchClientOn<number>(({ node, time }) => {
     resumeWithProgress: (revision) => new Watch(address, revision, time, [{ progress_request: {} }]),
     /**
      * Discards the events up to and including `revision`. etcd retains the revision at which it compacts, so we compact
-     * at `revision + 1`.
+     * at `revision + 1`. With `physical`, etcd responds only after it has deleted the old revisions.
      */
     async trim(revision, signal) {
-      await api.request('kv/compaction', { revision: revision + 1 }, signal).catch((error: Error) => {
-        if (!/has been compacted|is a future revision/.test(error.message)) throw error;
-      });
+      await api
+        .request('kv/compaction', { revision: revision + 1, physical: true }, signal)
+        .catch((error: Error) => {
+          if (!/has been compacted|is a future revision/.test(error.message)) throw error;
+        });
     },
     close: () => api.close(),
   };
