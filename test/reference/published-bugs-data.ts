@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs';
 import * as v from 'valibot';
+import type { KnownViolation } from '../../harness/config.ts';
 import { leaves } from '../../harness/record/leaves.ts';
 import type { Result } from '../../harness/record/result.ts';
 import { argumentsOf } from '../../harness/support/shell-words.ts';
@@ -15,6 +16,8 @@ const Run = v.strictObject({
   outcome: v.picklist(['found', 'other violation', 'pass', 'undecided', 'could-not-run']),
   /** The wall-clock time of the whole command, including cluster startup and checking. */
   seconds: v.number(),
+  /** If the run found the bug, the anomalies that identified it, each in the form `checker/kind`. */
+  anomalies: v.optional(v.array(v.string())),
 });
 export type Run = v.InferOutput<typeof Run>;
 
@@ -26,7 +29,7 @@ const PublishedBug = v.strictObject({
   source: v.pipe(v.string(), v.url()),
   system: v.string(),
   affected: v.string(),
-  /** A version in which the bug is fixed. It is absent if conda-forge has no such version. */
+  /** A version in which the bug is fixed. It is absent if neither conda-forge nor Debian has such a version. */
   fixed: v.optional(v.string()),
   /** The arguments of `labrys test` other than the system, the version and `--nemesis swarm`. */
   arguments: v.string(),
@@ -67,6 +70,48 @@ export const anomaliesIn = ({ checks = [] }: Partial<Result>): readonly string[]
 export function outcomeOf({ shows }: PublishedBug, result: Result): Run['outcome'] {
   if (result.verdict !== 'violation') return result.verdict;
   return anomaliesIn(result).some((kind) => shows.includes(kind)) ? 'found' : 'other violation';
+}
+
+/** Returns the record of a run for one bug. */
+export function runOf(
+  bug: PublishedBug,
+  result: Result,
+  run: Pick<Run, 'version' | 'seed' | 'seconds'>,
+): Run {
+  const { version, seed, seconds } = run;
+  const outcome = outcomeOf(bug, result);
+  const anomalies = leaves(result.checks).flatMap(({ valid, checker, anomalies: all }) =>
+    all.flatMap(({ kind }) => (valid === false && bug.shows.includes(kind) ? [`${checker}/${kind}`] : [])),
+  );
+  return {
+    version,
+    seed,
+    outcome,
+    seconds,
+    ...(outcome === 'found' && { anomalies: [...new Set(anomalies)].toSorted() }),
+  };
+}
+
+/**
+ * Returns the known violations for the affected version of a bug.
+ *
+ * The first entry tolerates any violation in the bug's workload, because a bug usually causes several kinds of anomaly,
+ * and an old version may have other bugs too. The second entry requires the identifying anomaly that the recorded runs
+ * showed most often. If the runs recorded no anomaly, the first entry is required instead.
+ */
+export async function knownViolationsOf(bug: PublishedBug): Promise<readonly KnownViolation[]> {
+  const prefix = await signatureOf(bug);
+  const recorded = bug.runs.flatMap(({ version, anomalies = [] }) =>
+    version === bug.affected ? anomalies : [],
+  );
+  const count = (anomaly: string): number => recorded.filter((one) => one === anomaly).length;
+  const [usual] = recorded.toSorted((a, b) => count(b) - count(a));
+  const common = { reason: bug.name, issue: bug.source, until: '9999-12-31' };
+  if (usual === undefined) return [{ ...common, signature: prefix, required: true }];
+  return [
+    { ...common, signature: prefix },
+    { ...common, signature: `${prefix}/${usual}`, required: true },
+  ];
 }
 
 /** Returns the common prefix of the violation signatures for the version that has this bug. */

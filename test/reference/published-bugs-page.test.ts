@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { problemsOfConfig } from '../../harness/plan/load-config.ts';
 import * as samples from '../../harness/report/testing/runs.ts';
 import { covers, signaturesOf } from '../../harness/report/trend/signature.ts';
-import { publishedBugs, signatureOf, testOf } from './published-bugs-data.ts';
+import { knownViolationsOf, publishedBugs, runOf, signatureOf, testOf } from './published-bugs-data.ts';
 import { publishedBugsPage } from './published-bugs-page.ts';
 import config from './published-bugs.config.ts';
 
@@ -28,4 +28,24 @@ test.each(publishedBugs())('a violation is expected only in the affected version
     return covers(known, signature);
   };
   expect([bug.affected, bug.fixed ?? `${bug.affected}0`].map(isExpectedIn)).toEqual([true, false]);
+});
+
+test('the nightly configuration requires the anomaly that identified a bug in its recorded runs', async () => {
+  const [first] = publishedBugs();
+  const { plan, result } = samples.staleRead();
+  const bug = { ...first!, arguments: `-w ${plan.workload.name}`, shows: ['stale read'] };
+  const run = runOf(bug, result, { version: bug.affected, seed: 1, seconds: 1 });
+  const required = (await knownViolationsOf({ ...bug, runs: [run] })).filter((entry) => entry.required);
+  const reproduce = `npx labrys test ${testOf(bug, bug.affected)}`;
+  const [signature = ''] = signaturesOf({ ...plan, name: bug.system, reproduce }, result);
+  expect(required.map((entry) => covers(entry, signature))).toEqual([true]);
+  expect(required.map((entry) => covers(entry, signature.replace('stale read', 'lost')))).toEqual([false]);
+});
+
+test('no fixed version is allowed to fail because another bug affects it', async () => {
+  for (const bug of publishedBugs()) {
+    if (bug.fixed === undefined || bug.missed !== undefined) continue;
+    const signature = await signatureOf({ ...bug, affected: bug.fixed });
+    expect(config.known?.filter((entry) => covers(entry, signature))).toEqual([]);
+  }
 });

@@ -6,8 +6,8 @@ export function publishedBugsPage(bugs: readonly PublishedBug[]): string {
   return `# Published bugs
 
 A fair test of Labrys is whether it rediscovers bugs that others have published, in the versions that had them. Labrys searches for each bug below with
-\`--nemesis swarm\`, which runs a series of randomly configured tests with the same faults that every other test uses. Finding three of the etcd bugs also requires client behavior that we added with
-those bugs in mind (the workloads \`watch-progress\` and \`watch-trim\`, and the option \`old-reads\`), so those three results are weaker evidence.
+\`--nemesis swarm\`, which runs a series of randomly configured tests with the same faults that every other test uses. A command adds at most a workload, a model and a topology.
+We knew these bugs when we decided what a swarm varies, so the table is weaker evidence than a bug that Labrys finds without our knowing of it.
 
 | bug | version | seeds that found it | median time | fixed version |
 |---|---|---|---|---|
@@ -20,7 +20,7 @@ missed their bugs, and the table includes only the runs that we recorded afterwa
 
 ## Commands
 
-The commands below install each version from conda-forge, so they need \`micromamba\`. To test the fixed version, change only the \`version\` option.
+The commands below install each version from conda-forge or from Debian, so they need \`micromamba\` and a Debian host. To test the fixed version, change only the \`version\` option.
 
 ${sought.map((bug) => entryOf(bug, bug.note)).join('\n')}
 ${missed.length === 0 ? '' : `## Bugs that Labrys missed\n\n${missed.map((bug) => entryOf(bug, missOf(bug))).join('\n')}\n`}## Repeating the measurements
@@ -30,8 +30,9 @@ npx labrys nightly --config test/reference/published-bugs.config.ts --budget 6h
 npm run docs:bugs -- ${bugs[0]?.id} --seeds 4,5,6
 \`\`\`
 
-The first command tests the affected and the fixed version of every bug in the table, and fails unless each affected version shows a violation and each fixed version passes. It accepts
-any violation in the workload, whereas the second command checks the kind of anomaly. The second command measures one bug,
+The first command tests the affected and the fixed version of every bug in the table, and fails unless each affected version shows the anomaly that identifies its bug and each
+fixed version passes. Other violations in an affected version's workload are tolerated. To test only some bugs, list their IDs in the environment variable \`BUGS\`,
+separated by commas. The second command measures one bug,
 records the runs in [published-bugs.json](published-bugs.json), and regenerates this page. To add a bug, add an entry to that file and measure it.
 `;
 }

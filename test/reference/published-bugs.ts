@@ -1,7 +1,8 @@
 /**
  * `npm run docs:bugs -- ID [--seeds 1,2,3] [--only affected|fixed] [--results DIR]` measures one bug of
  * docs/reference/published-bugs.json, and regenerates the page. A new run replaces an earlier run of the same version and
- * seed. After changing the arguments of a bug, delete its runs. The command fails if a fixed version does not pass.
+ * seed. A run is recorded for every bug that has the same command. After changing the arguments of a bug, delete its
+ * runs. The command fails if a fixed version does not pass.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,7 +17,9 @@ import {
   type PublishedBug,
   publishedBugs,
   type Run,
+  runOf,
   testOf,
+  versionsOf,
 } from './published-bugs-data.ts';
 import { publishedBugsPage } from './published-bugs-page.ts';
 
@@ -44,13 +47,17 @@ for (const side of sides) {
   const version = selected[side];
   if (version === undefined) continue;
   for (const seed of values.seeds.split(',').map(Number)) {
-    const run = await measure(selected, version, seed);
-    if (side === 'fixed' && run.outcome !== 'pass') process.exitCode = 1;
-    record(selected, run);
+    const { result, seconds } = await measure(selected, version, seed);
+    if (side === 'fixed' && result.verdict !== 'pass') process.exitCode = 1;
+    record(testOf(selected, version), result, { version, seed, seconds });
   }
 }
 
-async function measure(bug: PublishedBug, version: string, seed: number): Promise<Run> {
+async function measure(
+  bug: PublishedBug,
+  version: string,
+  seed: number,
+): Promise<{ result: Result; seconds: number }> {
   const options = [...argumentsOf(testOf(bug, version)), '--seed', String(seed), '--results', values.results];
   const { stdout, stderr, durationMs } = await execa(
     process.execPath,
@@ -59,18 +66,23 @@ async function measure(bug: PublishedBug, version: string, seed: number): Promis
   );
   const result = JSON.parse(stdout) as Result;
   if (result.run === undefined) throw new Error(`the test did not start: ${stdout}${stderr}`);
-  const run = { version, seed, outcome: outcomeOf(bug, result), seconds: Math.round(durationMs / 1000) };
-  console.log(`${version}, seed ${seed}: ${run.outcome} after ${run.seconds} s (${result.run})`);
+  const seconds = Math.round(durationMs / 1000);
+  console.log(`${version}, seed ${seed}: ${outcomeOf(bug, result)} after ${seconds} s (${result.run})`);
   console.log(`  ${result.sentence}`);
   if (result.verdict === 'violation') console.log(`  anomalies: ${anomaliesIn(result).join(', ')}`);
-  return run;
+  return { result, seconds };
 }
 
-/** Reads the file again before writing it, because it may have been edited during the run. */
-function record({ id }: PublishedBug, run: Run): void {
+/**
+ * Adds a run to every bug that is measured with the command `test`. The file is read again first, because it may have
+ * been edited during the run.
+ */
+function record(test: string, result: Result, run: Pick<Run, 'version' | 'seed' | 'seconds'>): void {
   const isOther = ({ version, seed }: Run): boolean => version !== run.version || seed !== run.seed;
   const bugs = publishedBugs().map((bug) =>
-    bug.id === id ? { ...bug, runs: [...bug.runs.filter(isOther), run] } : bug,
+    versionsOf(bug).some((version) => testOf(bug, version) === test)
+      ? { ...bug, runs: [...bug.runs.filter(isOther), runOf(bug, result, run)] }
+      : bug,
   );
   writeFileSync(dataFile, `${JSON.stringify(bugs, undefined, 2)}\n`);
   writeFileSync(join(root, 'docs/reference/published-bugs.md'), publishedBugsPage(bugs));
