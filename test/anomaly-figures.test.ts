@@ -66,9 +66,9 @@ test('every documented anomaly has a figure that fits on a wide screen', async (
 test.each([
   ['register', 'aborted read', ['write 1 failed', 'read → 1 ✗']],
   ['queue', 'rejected, and taken', ['enqueue 1 failed', 'dequeue → 1 ✗']],
-  ['queue', 'not empty', ['enqueue 1 ok', 'dequeue → nothing ✗', 'dequeue → 1']],
+  ['queue', 'not empty', ['enqueue 1 ok', 'dequeue → null ✗', 'dequeue → 1']],
   ['stack', 'out of order', ['push 1 ok', 'push 2 ok', 'pop → 1 ✗', 'pop → 2']],
-  ['sessions', 'monotonic writes', ['x: write 1', 'y: write 2', 'y: read → 2', 'x: read → nothing ✗']],
+  ['sessions', 'monotonic writes', ['x: write 1', 'y: write 2', 'y: read → 2', 'x: read → null ✗']],
   [
     'atomic-commit',
     'effect of an aborted transaction',
@@ -84,7 +84,7 @@ test.each([
 
 test('of a causal anomaly, the read of the initial value is marked, not the last one', async () => {
   const { bars } = await shown(pictures.find(({ options }) => options['level'] === 'CM') as Picture);
-  expect(bars.filter((bar) => bar.endsWith('✗'))).toEqual(['z: read → nothing ✗']);
+  expect(bars.filter((bar) => bar.endsWith('✗'))).toEqual(['z: read → null ✗']);
 });
 
 test('a long poll shows the log and the entries that the sentence names', async () => {

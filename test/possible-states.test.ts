@@ -34,7 +34,7 @@ const digit = fc.integer({ min: 1, max: 3 });
 
 const register: Omit<Specification, 'checker'> = {
   operation: fc.oneof(draw('write', digit, none), draw('read', none, fc.option(digit))),
-  initial: (shown) => (shown.some(({ f, output }) => f === 'read' && !output) ? '∅' : 'an older value'),
+  initial: (shown) => (shown.some(({ f, output }) => f === 'read' && !output) ? 'null' : 'an older value'),
   step: (state, { f, input, output }) =>
     f === 'write' ? print(input) : state === print(output) ? state : undefined,
 };

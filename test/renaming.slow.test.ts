@@ -38,8 +38,8 @@ const NAMES = [
   'a: b, c',
   '1. T3',
   '"&amp;',
-  // We avoid using exactly `nothing` as a name, because reports put that word in quotes (see `format.test.ts`).
-  'nothing-yet',
+  // We avoid using exactly `null` as a name, because reports put that word in quotes (see `format.test.ts`).
+  'null-yet',
   'were lost',
   'no transaction wrote',
   'strong session serializable',

@@ -68,7 +68,7 @@ test('the limits reach the checker', async () => {
 test('assertValid throws the explanation with its operations, or why nothing is proven', async () => {
   await assertValid(fresh, linearizable(register));
   await expect(assertValid(stale, linearizable(register))).rejects.toThrow(
-    /^stale read: Client 1 read and got ∅, .* had completed earlier\.\n +initially: the state can be ∅\n +operation 0, client 0: write 1/,
+    /^stale read: Client 1 read and got null, .* had completed earlier\.\n +initially, the state is null\n +operation 0, client 0: write 1/,
   );
   await expect(
     assertValid([...write, ...done(1, 'get', undefined, 99)], linearizable(register)),

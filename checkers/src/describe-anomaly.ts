@@ -3,7 +3,7 @@ import { escapeControls } from './escape-controls.ts';
 import { UNKNOWN_CALL_TIME } from './history/format/missing-calls.ts';
 import type { History, Operation } from './history.ts';
 import { print } from './linearizable/models/print.ts';
-import { count as plural } from './phrases.ts';
+import { count as plural, keyInSentence } from './phrases.ts';
 
 /**
  * Formats an anomaly as text. The explanation comes first. It is followed by up to 40 operations, shown with the states
@@ -14,7 +14,7 @@ export function describeAnomaly(
   history: History,
   countedIn: string = 'events',
 ): string {
-  const title = `  ${escapeControls(`${kind}${key === undefined ? '' : ` on ${key}`}: ${explanation}`)}\n`;
+  const title = `  ${escapeControls(`${kind}${key === undefined ? '' : ` on ${keyInSentence(key)}`}: ${explanation}`)}\n`;
   if (chain) {
     const others = operations
       .filter((id) => !chain.some(({ operation }) => operation === id))
@@ -22,18 +22,18 @@ export function describeAnomaly(
     return `${title}${indented([...describeChain(chain, impossible, history, countedIn), ...others])}`;
   }
   const states = ({ states: listed, count }: PossibleStates): string =>
-    `${subject ?? 'the state'} can be ${listed.join(' or ')}${count > listed.length ? `, or ${count - listed.length} more` : ''}`;
+    `${subject ?? 'the state'} ${count === 1 ? 'is' : 'can be'} ${listed.join(' or ')}${count > listed.length ? `, or ${count - listed.length} more` : ''}`;
   const lines = operations.slice(0, 40).flatMap((id) => {
     const line = describeOperation(history.operation(id), countedIn);
     const at = canBe.findLastIndex(({ operation }) => operation === id);
     if (id === impossible)
-      return [`${line}  ✗`, ...(at > 0 ? [`  before it returns: ${states(canBe[at - 1])}`] : [])];
+      return [`${line}  ✗`, ...(at > 0 ? [`  before it returns, ${states(canBe[at - 1])}`] : [])];
     const change = canBe[at]?.change;
     return at < 0
       ? line
-      : [line, `  ${change === undefined ? '' : `changes ${change}; `}then ${states(canBe[at])}`];
+      : [line, `  after it, ${states(canBe[at])}${change === undefined ? '' : ` (${change})`}`];
   });
-  if (canBe.length > 0) lines.unshift(`initially: ${states(canBe[0])}`);
+  if (canBe.length > 0) lines.unshift(`initially, ${states(canBe[0])}`);
   if (operations.length > 40) lines.push(`and ${operations.length - 40} more`);
   if (longestOrder && longestOrder.operations.length > 0) {
     const { operations: ids, state } = longestOrder;

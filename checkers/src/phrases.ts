@@ -2,7 +2,7 @@
  * Helpers that describe clients, keys, times and intervals in explanations. All checkers use them, so that anomalies
  * are worded consistently.
  */
-import type { Operation } from './history.ts';
+import type { Key, Operation } from './history.ts';
 import { print } from './linearizable/models/print.ts';
 import { phrase, asKey, asValue, type Words, type Phrase } from './phrase.ts';
 
@@ -19,11 +19,19 @@ export function clientName({ process }: HasProcess): string {
 }
 
 /**
+ * Formats a key for use in a sentence, such as `x`. A key that starts with a digit is written as `key 5`, because the
+ * bare number could be mistaken for a value.
+ */
+export function keyInSentence(key: Key | undefined): Phrase {
+  return /^-?\d/.test(String(key)) ? phrase`key ${asKey(key)}` : asKey(key);
+}
+
+/**
  * Formats the operation's key, as in ` x`, or ` on x` if a preposition is given. The result is empty if the operation
  * has no key.
  */
 export function keyPhrase({ key }: Pick<Operation, 'key'>, preposition?: 'on' | 'in' | 'of' | 'from'): Words {
-  return key === undefined ? '' : phrase`${preposition ? ` ${preposition}` : ''} ${asKey(key)}`;
+  return key === undefined ? '' : phrase`${preposition ? ` ${preposition}` : ''} ${keyInSentence(key)}`;
 }
 
 /** Formats a value with `print`, and tags it as a value for use in an explanation. */

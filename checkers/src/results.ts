@@ -4,6 +4,7 @@
  */
 export { parseJson, parseJsonForPrinting, printJson } from './exact-json.ts';
 export { escapeControls } from './escape-controls.ts';
+export { describeFact } from './describe-fact.ts';
 export { describeExtent, passive } from './extent.ts';
 export { inferredMap } from './registers/map/inferred.ts';
 export { withDecisiveAppends } from './linearizable/decisive-appends.ts';

@@ -137,7 +137,7 @@ test('in a user’s model, null is shown as an answer only for operations that c
     ]),
   );
   const { operations } = operationsOf({ ...anomaly(0, 1, 2), since: 0 }, history);
-  expect(operations.map((operation) => formatResponse(operation))).toEqual(['ok', '1', 'nothing']);
+  expect(operations.map((operation) => formatResponse(operation))).toEqual(['ok', '1', 'null']);
 });
 
 test('a fault that kills nodes is shown with the time of their restart', () => {

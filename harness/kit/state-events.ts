@@ -24,7 +24,7 @@ export function stateEvents(
 const MAX_ELEMENTS = 8;
 
 function textOf(value: unknown): string {
-  if (value === null || value === undefined) return 'nothing';
+  if (value === null || value === undefined) return 'null';
   if (typeof value === 'string') return value;
   if (!Array.isArray(value)) return summaryOf(value);
   const last = value.slice(-MAX_ELEMENTS).map(textOf).join(' ');

@@ -59,7 +59,7 @@ test('transactions on logs show the offsets of their entries', () => {
   expect(formatInvocation({ f: 'txn', input })).toBe('send x 5, poll');
   expect(formatResponse({ f: 'txn', input, outcome: 'ok', output })).toBe('at 3, x = [2:4 3:5], y = [0:1]');
   expect(formatResponse({ f: 'poll', input: [['poll']], outcome: 'ok', output: [['poll', {}]] })).toBe(
-    'nothing',
+    'null',
   );
 });
 
@@ -73,7 +73,7 @@ test('operations are formatted as invocation and response', () => {
   expect(formatResponse({ f: 'cas', input: [1, 2], outcome: 'ok', output: false })).toBe('refused');
   expect(formatResponse({ f: 'write', input: 3, outcome: 'ok', output: null })).toBe('ok');
   expect(formatResponse({ f: 'write', outcome: 'ok' })).toBe('ok');
-  expect(formatResponse({ f: 'read', outcome: 'ok', output: null })).toBe('nothing');
+  expect(formatResponse({ f: 'read', outcome: 'ok', output: null })).toBe('null');
   expect(formatResponse({ f: 'write', outcome: 'info' })).toBe('no response');
   expect(formatInvocation({ f: 'transact', input: [5, null] })).toBe('transact 5');
   expect(formatInvocation({ f: 'transact', input: [5, 2] })).toBe('transact 5, node 2 votes no');
@@ -113,5 +113,5 @@ test('a delete is only acknowledged', () => {
 });
 
 test('the text "nothing" does not look like a missing value', () => {
-  expect([formatValue(null), formatValue('nothing')]).toEqual(['nothing', '"nothing"']);
+  expect([formatValue(null), formatValue('null'), formatValue(NaN)]).toEqual(['null', '"null"', 'NaN']);
 });

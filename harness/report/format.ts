@@ -48,20 +48,20 @@ export function joinWords(items: readonly string[], joint = 'and'): string {
 }
 
 /**
- * Formats a value in roughly `limit` characters or fewer, as in `14`, `"two words"` or `[1 2 3 …] 1,204 in all`. Null
- * is shown as `nothing`.
+ * Formats a value in roughly `limit` characters or fewer, as in `14`, `"two words"` or `[1 2 3 …] 1,204 in all`. A missing
+ * value is shown as `null`.
  */
 export function formatValue(content: unknown, limit = 40): string {
-  if (content === null || content === undefined) return 'nothing';
+  if (content === null || content === undefined) return 'null';
   if (typeof content === 'string')
     return truncate(
-      // Without quotes, the string `nothing` would look like a missing value.
-      /^[\p{L}\p{N}_.:/-]+$/u.test(content) && content !== 'nothing'
+      // Without quotes, the string `null` would look like a missing value.
+      /^[\p{L}\p{N}_.:/-]+$/u.test(content) && content !== 'null'
         ? content
         : escapeControls(JSON.stringify(content)),
       limit,
     );
-  if (typeof content === 'bigint') return String(content);
+  if (typeof content === 'bigint' || typeof content === 'number') return String(content);
   if (Array.isArray(content)) return formatList(content, limit);
   // JSON cannot represent a `bigint`, so convert it to a string.
   const json = JSON.stringify(content, (_, part: unknown) =>
@@ -124,6 +124,11 @@ export function formatName(text: string, limit = 32): string {
 
 export function formatKey(key: string | number | undefined): string {
   return key === undefined ? '' : truncate(escapeControls(String(key)), 40);
+}
+
+/** Formats a key for use in a sentence. A numeric key becomes `key 5`, so that it is not mistaken for a value. */
+export function formatKeyInSentence(key: string | number | undefined): string {
+  return `${/^-?\d/.test(String(key)) ? 'key ' : ''}${formatKey(key)}`;
 }
 
 /** Formats an operation's invocation, as in `write 15`, `cas 3 → 4` or `read`. */

@@ -53,7 +53,7 @@ const CASES: readonly (readonly [file: keyof typeof FILES, options: string, code
 function comparable({ code, out, err }: Output): Output {
   return {
     code,
-    out: out.replace(/\n {2}report {2}.*\n$/, '').replaceAll(/^ {2}ms: .*\n|"ms":[\d.]+/gm, ''),
+    out: out.replace(/\n {2}report {2}.*\n$/, '').replaceAll(/^ {2}time to check: .*\n|"ms":[\d.]+/gm, ''),
     err: err.replaceAll(/^(labrys|knossos-js): /gm, ''),
   };
 }

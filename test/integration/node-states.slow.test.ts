@@ -37,7 +37,7 @@ test.each(['raft', 'multi-paxos', 'zab', 'primary-backup'])(
             state.node === answer.from && state.key === key && state.from <= answer.sent && asked <= state.to,
         );
         expect(values.map(({ text }) => text)).toContain(
-          output === null ? 'nothing' : JSON.stringify(output),
+          JSON.stringify(output)
         );
       }
       const cause = byId.get(answer.cause);

@@ -1,9 +1,9 @@
 import {
   anomaly,
+  asKey,
   extent,
   print,
   atTime,
-  keyPhrase,
   subject,
   verdictFrom,
   defineChecker,
@@ -145,7 +145,7 @@ function skipped(
   const found = anomaly(
     'skipped entry',
     [...(commit ? [commit] : []), resume, read],
-    phrase`${subject(resume)} resumed log${keyPhrase(resume)}${atTime(resume.callTime)} and received ${printed(entries[to])} ${(resume.output as readonly unknown[])[0] === entries[to] ? 'first' : 'next'} instead of ${printed(entries[from])}, although ${known}.`,
+    phrase`${subject(resume)} resumed log ${asKey(resume.key)}${atTime(resume.callTime)} and received ${printed(entries[to])} ${(resume.output as readonly unknown[])[0] === entries[to] ? 'first' : 'next'} instead of ${printed(entries[from])}, although ${known}.`,
   );
   return { ...found, impossible: resume.id };
 }

@@ -86,6 +86,6 @@ function neverWritten(read: Operation): Anomaly {
 
 function vanishedKey(read: Operation, earlier: Operation, write = earlier): Anomaly {
   const had = `${earlier.node ?? 'its node'} had ${earlier.f === 'read' ? 'returned' : 'acknowledged'} ${valueOf(earlier)}${atTime(earlier.returnTime)}`;
-  const explanation = `${whoRead(read)} and got nothing, although ${had}, and no client had deleted the key.`;
+  const explanation = `${whoRead(read)} and got null, although ${had}, and no client had deleted the key.`;
   return { ...anomaly('vanished key', [write, earlier, read], explanation), impossible: read.id };
 }

@@ -168,7 +168,7 @@ test.each([
     'A |─ x: write 1 ─| |─ x: read → ∅ ─| |─ x: read → 1 ─|\nB |─ x: write ∅ ─|',
     'A deleted value came back: session 0 found nothing in x when it had written 1 to x, and then read 1 from x.',
   ],
-  ['A |─ x: read → 7 ─|', 'Operation 0 of session 0 read 7 from x, which no operation wrote.'],
+  ['A |─ x: read → 7 ─|', 'Session 0 (operation 0) read 7 from x, which no operation wrote.'],
 ])('lists, refusals and unwritten values are told in their own words: %s', async (picture, sentence) => {
   const { summary, explanation } = await anomalyOf(picture);
   expect(summary ?? explanation).toBe(sentence);

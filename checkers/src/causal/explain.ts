@@ -175,7 +175,7 @@ export function withSessionNames(txns: Transactions, anomaly: Anomaly): Anomaly 
     if (kind !== 'transaction') return mention;
     if (id === undefined) return 'no operation';
     const session = txns.processes[txns.process[txns.operation.indexOf(id)]];
-    return `${index === 0 ? 'Operation' : 'operation'} ${id} of session ${session}`;
+    return `${index === 0 ? 'Session' : 'session'} ${session} (operation ${id})`;
   });
   return { ...anomaly, ...explained(named) };
 }

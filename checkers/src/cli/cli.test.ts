@@ -51,12 +51,12 @@ test('a violation gives exit code 1 and is printed with its operations', async (
   expect(code).toBe(1);
   expect(out).toContain('\n  consistency map\n    refuted  linearizable\n    refuted  strongly regular\n');
   expect(`${out.split('\n\n').at(-2)}\n`).toBe(
-    '  stale read: Client 1 read at 0.003 s and got ∅, the initial value, although client 0’s write of 1 had completed 1 ms earlier.\n' +
-      '    initially: the state can be ∅\n' +
+    '  stale read: Client 1 read at 0.003 s and got null, the initial value, although client 0’s write of 1 had completed 1 ms earlier.\n' +
+      '    initially, the state is null\n' +
       '    operation 0, client 0: write 1  (lines 1 to 2)\n' +
-      '      changes ∅ → 1; then the state can be 1\n' +
-      '    operation 1, client 1: read → ∅  (lines 3 to 4)  ✗\n' +
-      '      before it returns: the state can be 1\n' +
+      '      after it, the state is 1 (null → 1)\n' +
+      '    operation 1, client 1: read → null  (lines 3 to 4)  ✗\n' +
+      '      before it returns, the state is 1\n' +
       '    the best attempt at a valid order stops after 1 operation (0), in the state 1\n',
   );
 });
@@ -66,7 +66,7 @@ test('an initial value that would make the history valid is reported', async () 
   const text = `${began}{:process 1 :type :ok :f :read :value 0 :time 4000000}\n`;
   expect(await run(text)).toMatchObject({
     code: 1,
-    out: expect.stringContaining('\n  valid if registers began with: 0 (--initial 0)\n'),
+    out: expect.stringContaining('\n  the history would be valid if the initial value were: 0 (--initial 0)\n'),
   });
   expect(await run(text, '--initial', '0')).toMatchObject({ code: 0 });
   expect(await run(text.replace(':value 0 :time 4', ':value 7 :time 4'), '--initial', '0')).toMatchObject({
@@ -159,7 +159,7 @@ test('--json prints the same result as one object', async () => {
 test('staleness is measured, printed as a histogram, and checked against a given limit', async () => {
   const measured = await run(STALE, '--model', 'staleness');
   expect(measured.code).toBe(0);
-  expect(measured.out).toContain('  k: 2\n  Δ, ms: 1\n');
+  expect(measured.out).toContain('  staleness in versions (k): 2\n  staleness in time (Δ): 1 ms\n');
   expect(measured.out).toContain(
     '\n  reads by versions behind\n    up to 1 versions         1  ████████████████████████████████████████\n',
   );
@@ -281,12 +281,12 @@ test('transactions without times are checked for serializability, with a map of 
   const { code, out } = await run(SKEW);
   expect(code).toBe(1);
   expect(out).toMatch(
-    /^…\/history: violation\n {2}at least 1 of 2 transactions contradicted others\n {2}checked for serializability \(rw-register history, plume format\)\n/,
+    /^…\/history: violation\n {2}at least 1 of 2 transactions was inconsistent with other transactions\n {2}checked for serializability \(rw-register history, plume format\)\n/,
   );
   expect(out).toContain(
     '    proven   snapshot isolation\n    refuted  repeatable read\n    refuted  serializable\n',
   );
-  expect(out).toContain('\n  G2-item: T0: read 1 → nothing');
+  expect(out).toContain('\n  G2-item: T0: read key 1 → null');
 });
 
 test('the verdict and its operations are printed before the map is made', async () => {

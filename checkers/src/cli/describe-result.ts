@@ -1,6 +1,7 @@
 import type { Anomaly, Histogram, Verdict } from '../checker.ts';
 import { MODEL_NAMES } from '../consistency-models.ts';
 import { describeAnomaly } from '../describe-anomaly.ts';
+import { describeFact } from '../describe-fact.ts';
 import { escapeControls } from '../escape-controls.ts';
 import { describeExtent } from '../extent.ts';
 import { withDecisiveAppends } from '../linearizable/decisive-appends.ts';
@@ -53,7 +54,7 @@ function allowedOf({ allowed = [] }: FileReport): readonly Anomaly[] {
 function describeFacts(facts: readonly (readonly [string, number | string])[]): readonly string[] {
   return facts
     .filter(([name, value]) => name !== 'model' && value !== 0)
-    .map(([name, value]) => `  ${name}: ${escapeControls(String(value))}\n`);
+    .map(([name, value]) => `  ${escapeControls(describeFact(name, value))}\n`);
 }
 
 function describeReport(report: FileReport): string {

@@ -4,7 +4,7 @@ import { print } from './models/print.ts';
 const MAX_DEPTH = 6;
 
 /**
- * Formats a state in a JSON-like notation, such as `{a: 1, b: ["x", ∅]}`, for models that have no `describe` function.
+ * Formats a state in a JSON-like notation, such as `{a: 1, b: ["x", null]}`, for models that have no `describe` function.
  * Maps are written as objects, and sets as `{1, 2}`.
  */
 export function stateText(state: unknown, depth = 0): string {

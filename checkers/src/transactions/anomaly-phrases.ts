@@ -2,7 +2,8 @@ import { printJson } from '../exact-json.ts';
 import { FAIL, OK } from '../history/outcome-codes.ts';
 import { APPEND, INITIAL, LIST, READ, UNREAD, WRITE } from './columns.ts';
 import type { Transactions } from './columns.ts';
-import { phrase, joinPhrases, asTransaction, asKey, asValue, type Words, type Phrase } from '../phrase.ts';
+import { phrase, joinPhrases, asTransaction, asValue, type Words, type Phrase } from '../phrase.ts';
+import { keyInSentence } from '../phrases.ts';
 
 /** Returns the name of a transaction in explanations, which is `T` followed by the ID of its operation. */
 export function nameOf(txns: Transactions, t: number): Phrase {
@@ -10,18 +11,20 @@ export function nameOf(txns: Transactions, t: number): Phrase {
 }
 
 export function keyName(txns: Transactions, k: number): Phrase {
-  return asKey(txns.keys[k]);
+  return keyInSentence(txns.keys[k]);
 }
 
 export function valueName(txns: Transactions, version: number): Phrase {
   return asValue(valueText(txns, version));
 }
 
-/** Formats the value of a version as JSON, or as "nothing" for the initial value. */
+/** Formats the value of a version as JSON, with `null` for the initial value. */
 export function valueText(txns: Transactions, version: number): string {
   const value = version === INITIAL ? null : txns.versionValue[version];
   // A symbol stands for a write that restored the initial value.
-  return value === null || typeof value === 'symbol' ? 'nothing' : printJson(value);
+  if (typeof value === 'symbol') return 'null';
+  // JSON would turn NaN and the infinities into `null`, which callers would mistake for the initial value.
+  return typeof value === 'number' ? String(value) : printJson(value);
 }
 
 /**

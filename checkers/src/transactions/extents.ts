@@ -1,5 +1,5 @@
 import type { Anomaly, CheckContext, Extent, Verdict } from '../checker.ts';
-import { atLeast, extent, withExampleOfLoss } from '../extent.ts';
+import { atLeast, extent, passive, withExampleOfLoss } from '../extent.ts';
 import { UNKNOWN_CALL_TIME } from '../history/format/missing-calls.ts';
 import type { History, HistoryEvent } from '../history.ts';
 import { regularRegister } from '../registers/regular/regular.ts';
@@ -9,8 +9,8 @@ import type { Transactions } from './columns.ts';
 import type { Findings } from './findings.ts';
 import { stepsOf, type Contents } from './from-history.ts';
 import { implies, requirementOf, weakestForbidding, type Level } from './levels.ts';
-import { phrase, asTransaction, asKey, explained } from '../phrase.ts';
-import { printed } from '../phrases.ts';
+import { phrase, asTransaction, explained } from '../phrase.ts';
+import { keyInSentence, printed } from '../phrases.ts';
 
 /** The estimated memory needed to expand the steps of one transaction into separate events, in bytes. */
 const BYTES_PER_TRANSACTION = 2000;
@@ -49,7 +49,7 @@ export function extentsOfTransactions(
     ...Object.entries(EFFECTS).flatMap(([kind, effect]) =>
       forbidden.has(kind) ? extent(affected.get(kind)?.size ?? 0, length, 'transactions', effect, kind) : [],
     ),
-    ...atLeast(extent(disjoint, length, 'transactions', 'contradicted others')),
+    ...atLeast(extent(disjoint, length, 'transactions', passive('inconsistent with other transactions'))),
   ];
 }
 
@@ -78,7 +78,7 @@ export function withExtentsOfSteps<V extends Verdict>(
     const [append, read] = [operations[0], operations.at(-1) as number].map((id) => steps.operation(id));
     if (kind !== 'lost' || append.f !== 'append' || read.f !== 'read') return [];
     const [from, to] = [append, read].map(({ process }) => transactions[process]);
-    const explanation = phrase`${asTransaction(from)} appended ${printed(append.input)} to ${asKey(append.key)}, but ${asTransaction(to)}, the last to read that list, did not find it.`;
+    const explanation = phrase`${asTransaction(from)} appended ${printed(append.input)} to ${keyInSentence(append.key)}, but ${asTransaction(to)}, the last to read that list, did not find it.`;
     return from === to ? [] : [{ ...found, operations: [from, to], ...explained(explanation) }];
   });
   return { ...verdict, extents: [...withExampleOfLoss(extents, losses), ...(verdict.extents ?? [])] };

@@ -39,7 +39,7 @@ test('the terminal has a column for each session, with keys and moves, and then 
            0.020                      3. y: write 2
            0.040                                                  4. y: read → 2 (from 3.)
                                                                   moves to n3
-           0.050                                                  5. x: read → nothing  ✗
+           0.050                                                  5. x: read → null  ✗
 
         1. Session 0 wrote 1 to x.
         2. Session 1 read 1 from x (written in step 1).

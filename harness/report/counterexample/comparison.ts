@@ -2,7 +2,7 @@ import type { History } from 'knossos-js';
 import { OK, printJson } from 'knossos-js/results';
 import type { ShownOperation } from '../../record/result.ts';
 import { listsByKey, type ListRead } from './compared-lists.ts';
-import { formatCount, formatKey, formatName, formatValue } from '../format.ts';
+import { formatCount, formatKeyInSentence, formatName, formatValue } from '../format.ts';
 import type { Proof } from './proof.ts';
 
 /**
@@ -55,7 +55,7 @@ export function comparisonOf(proof: Proof, history?: History): Comparison | unde
   // A single short list needs no table, because the figure shows it in full.
   if (rows.length === 0 || (lists.length === 1 && lists.flat().length < 3)) return undefined;
   const lengths = { heading: 'in all', cells: lists.map(({ length }) => ({ text: formatCount(length) })) };
-  const of = key === undefined ? '' : ` of ${formatKey(key)}`;
+  const of = key === undefined ? '' : ` of ${formatKeyInSentence(key)}`;
   return {
     caption:
       replicas.length > 0

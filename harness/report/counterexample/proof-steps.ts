@@ -6,7 +6,7 @@ import { linkOf, replyOf, type Proof } from './proof.ts';
 import { surroundings, type ProofStep } from './surroundings.ts';
 import {
   formatInvocation,
-  formatKey,
+  formatKeyInSentence,
   formatTime,
   formatName,
   revealsState,
@@ -201,12 +201,12 @@ function invocation(operation: ShownOperation): Html {
   if (operation.key === undefined) return html`<code>${formatInvocation(operation)}</code>`;
   const preposition = operation.f === 'write' ? 'to' : operation.input === undefined ? '' : 'on';
   return html`<code
-    >${[formatInvocation(operation), preposition, formatKey(operation.key)].filter(Boolean).join(' ')}</code
+    >${[formatInvocation(operation), preposition, formatKeyInSentence(operation.key)].filter(Boolean).join(' ')}</code
   >`;
 }
 
 function key(operation: ShownOperation): Html | '' {
-  return operation.key === undefined ? '' : html` <code>${formatKey(operation.key)}</code>`;
+  return operation.key === undefined ? '' : html` <code>${formatKeyInSentence(operation.key)}</code>`;
 }
 
 function on(operation: ShownOperation): Html | '' {

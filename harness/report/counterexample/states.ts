@@ -1,7 +1,7 @@
 import type { Anomaly, PossibleStates } from 'knossos-js';
 import { partsOfState } from 'knossos-js/results';
 import type { ShownOperation } from '../../record/result.ts';
-import { formatKey, formatName, formatValue, joinWords } from '../format.ts';
+import { formatKeyInSentence, formatName, joinWords } from '../format.ts';
 
 /**
  * The states that an object, such as a register, can have between two consecutive events of a counterexample. An event
@@ -52,23 +52,20 @@ export function statesOf(
     // counterexample. Otherwise, it is merely the model's initial state, so drop it.
     .slice(since === undefined ? 1 : 0);
   const differing = withoutCommonParts(canBe.flatMap(({ states }) => states));
-  const brief = (state: string): string => (state === 'an older value' ? 'older' : inWords(differing(state)));
+  const brief = (state: string): string => (state === 'an older value' ? 'older' : differing(state));
   const formatStates = (states: readonly string[], limit: number, count: number): string => {
     const join = (texts: readonly string[]): string =>
       count === 1
         ? `only ${texts[0]}`
         : joinWords([...texts, ...(count > texts.length ? [`${count - texts.length} more`] : [])], 'or');
-    const fitting = [join(states.map(inWords)), join(states.map(brief))].find(
+    const fitting = [join(states), join(states.map(brief))].find(
       ({ length }) => length <= limit,
     );
     return formatName(fitting ?? (count === 1 ? join(states.map(brief)) : `one of ${count} states`), limit);
   };
-  const name = subject === undefined ? formatKey(key ?? operations[0]?.key) : formatName(subject, 40);
+  const name = subject === undefined ? formatKeyInSentence(key ?? operations[0]?.key) : formatName(subject, 40);
   return { object: { subject: name || 'the state', formatStates }, stateChanges };
 }
-
-/** Replaces the symbol `∅` with the word that the report uses for `null` in responses. */
-const inWords = (state: string): string => (state === '∅' ? formatValue(null) : state);
 
 /**
  * Returns a function that abbreviates a state by omitting the parts that are common to all the given states, as in

@@ -70,7 +70,7 @@ describe.skipIf(noChromium)(`the explorer${unlessChromium}`, () => {
     await using run = await writeRun(sampleRuns.missedCause());
     await open('#explore?anomaly=1', await renderRun(run.path));
     expect(await page.getByRole('button', { name: 'by session' }).getAttribute('aria-pressed')).toBe('true');
-    expect(await detail()).toMatch(/read x → nothing missed write: .* session 2, moved here from n2 /);
+    expect(await detail()).toMatch(/read x → null missed write: .* session 2, moved here from n2 /);
     expect(consoleOutput).toEqual([]);
   });
 

@@ -1,4 +1,5 @@
 import type { Verdict } from 'knossos-js';
+import { describeFact } from 'knossos-js/results';
 import { violationExtent, glyphOf } from '../headline.ts';
 import { html, type Html } from '../markup/html.ts';
 import { formatCount, formatName, formatDuration } from '../format.ts';
@@ -20,7 +21,7 @@ export function checks(verdicts: readonly Verdict[]): Html {
           <tr>
             <th>Check</th>
             <th>Result</th>
-            <th>Examined</th>
+            <th>Statistics</th>
             <th class="num">Time</th>
           </tr>
         </thead>
@@ -40,7 +41,7 @@ function rows(verdict: Verdict, depth: number): Html[] {
       : verdict.valid === false
         ? violationExtent(verdict) || 'violation'
         : 'undecided';
-  const row = html`<tr><td${depth > 0 && html` class="part"`}>${formatName(verdict.checker, 80)}</td><td><span class="${tone}">${glyphOf(verdict.valid)} ${result}</span>${verdict.reason !== undefined && html`<br />${verdict.reason}`}</td><td>${examined(verdict)}</td><td class="num" data-label="time">${time(verdict)}</td></tr>`;
+  const row = html`<tr><td${depth > 0 && html` class="part"`}>${formatName(verdict.checker, 80)}</td><td><span class="${tone}">${glyphOf(verdict.valid)} ${result}</span>${verdict.reason !== undefined && html`<br />${verdict.reason}`}</td><td>${statistics(verdict)}</td><td class="num" data-label="time">${time(verdict)}</td></tr>`;
   return [row, ...(verdict.parts ?? []).flatMap((part) => rows(part, depth + 1))];
 }
 
@@ -50,10 +51,10 @@ const timeFacts = ['milliseconds', 'ms', 'checkMs'];
  * Lists the statistics that a checker reported. Numbers that JSON cannot represent, such as NaN, are read back as
  * `null` and omitted.
  */
-function examined({ facts }: Verdict): string {
+function statistics({ facts }: Verdict): string {
   return Object.entries(facts)
     .filter(([fact, value]) => !timeFacts.includes(fact) && value !== 0 && value !== '' && value !== null)
-    .map(([fact, value]) => `${formatName(fact)}: ${formatFact(value)}`)
+    .map(([fact, value]) => formatName(describeFact(fact, formatFact(value)), 240))
     .join(' · ');
 }
 

@@ -42,7 +42,7 @@ export function wrongCopy(
     const found = anomaly(
       'wrong copy',
       [last, read, entry?.watch, write].filter((one) => one !== undefined),
-      `${subject(read)} read ${key}${atTime(read.callTime)} and got ${output === null ? 'nothing' : print(output)}, but the copy that it built from its events ${kept}, and its watch had no more events${atTime(last.callTime)}.`,
+      `${subject(read)} read ${key}${atTime(read.callTime)} and got ${print(output)}, but the copy that it built from its events ${kept}, and its watch had no more events${atTime(last.callTime)}.`,
     );
     return { ...found, impossible: last.id };
   }
@@ -69,7 +69,7 @@ export function lostWrite(reads: readonly Operation[], updates: Updates): Anomal
     const found = anomaly(
       'skipped event',
       [read, lost, ...sources.slice(-1)],
-      `${subject(read)} read ${key}${atTime(read.callTime)} and got ${output === null ? 'nothing' : print(output)}, although ${clientName(lost)}’s later ${what} was acknowledged${atTime(lost.returnTime)}.`,
+      `${subject(read)} read ${key}${atTime(read.callTime)} and got ${print(output)}, although ${clientName(lost)}’s later ${what} was acknowledged${atTime(lost.returnTime)}.`,
     );
     return { ...found, impossible: read.id };
   }

@@ -1,6 +1,7 @@
 import { valueText } from '../../transactions/anomaly-phrases.ts';
 import { INITIAL, transactionOf, type ListPart, type Transactions } from '../../transactions/columns.ts';
-import { phrase, asKey, asValue, type Words, type Phrase } from '../../phrase.ts';
+import { phrase, asValue, type Words, type Phrase } from '../../phrase.ts';
+import { keyInSentence } from '../../phrases.ts';
 
 /** The maximum number of characters of a value in an explanation. Longer values are truncated. */
 const LONGEST_VALUE = 60;
@@ -25,8 +26,7 @@ export function pairOf(txns: Transactions, m: number): readonly string[] | undef
  * `key 5`, because the bare number could be mistaken for a value.
  */
 export function keyOf(txns: Transactions, m: number): Phrase {
-  const key = asKey(listPartOf(txns, m)?.list ?? txns.keys[txns.key[m]]);
-  return /^-?\d/.test(key.text) ? phrase`key ${key}` : key;
+  return keyInSentence(listPartOf(txns, m)?.list ?? txns.keys[txns.key[m]]);
 }
 
 const valueOf = (txns: Transactions, m: number): Phrase => asValue(shortened(valueText(txns, txns.value[m])));

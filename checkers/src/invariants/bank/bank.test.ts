@@ -61,7 +61,7 @@ describe('a picture of each anomaly:', () => {
         B                              |─ read → {"a":null,"b":100} ─|`,
       kind: 'missing balance',
       operations: [1],
-      explanation: 'Client 1 read at 0.039 s and found ∅ for the balance of a.',
+      explanation: 'Client 1 read at 0.039 s and found null for the balance of a.',
     },
     {
       title: 'a missing account',

@@ -50,8 +50,8 @@ export const counter: KnownModel<CounterOps, number> = {
   describe: String,
   explain: (total, op) =>
     op.f === 'read'
-      ? `can't read ${String(op.output)}: it is ${total}`
-      : `can't ${op.f} to ${String(op.output)}: it is ${total}`,
+      ? `can't read ${String(op.output)}: the counter is at ${total}`
+      : `can't ${op.f} to ${String(op.output)}: the counter is at ${total}`,
 };
 
 /** Returns the amount by which an operation changes a counter, which is negative for a decrement and 0 for a read. */

@@ -62,7 +62,7 @@ export const lock: KnownModel<LockOps, LockState> = {
   readOnly: (op) => op.output === false,
   equals: (a, b) => a.holder === b.holder && a.token === b.token,
   describe: ({ holder, token }) =>
-    `${holder === undefined ? 'free' : `held by ${holder}`}, last token ${token === -Infinity ? '∅' : token}`,
+    `${holder === undefined ? 'free' : `held by ${holder}`}, ${token === -Infinity ? 'no token yet' : `last token ${token}`}`,
   explain(state, op) {
     const owner = state.holder === undefined ? 'no process holds it' : `process ${state.holder} holds it`;
     if (op.output === false) return `can't deny ${op.f} to process ${op.process}: ${owner}`;

@@ -37,7 +37,7 @@ export const mutex: KnownModel<MutexOps, boolean> = {
   readOnly: (op) => op.output === false,
   describe: (held) => (held ? 'held' : 'free'),
   explain: (held, op) =>
-    `can't ${op.output === false ? 'reject ' : ''}${op.f}: it is ${held ? 'held' : 'free'}`,
+    `can't ${op.output === false ? 'reject ' : ''}${op.f}: the lock is ${held ? 'held' : 'free'}`,
   closure: (whole) => registerClosure(whole, (f) => (f === 'acquire' ? [false, true] : [true, false])),
 };
 

@@ -99,7 +99,7 @@ function container<Put extends string, Take extends string>(
     hash: hashTexts,
     describe: (elements) => `[${elements.join(', ')}]`,
     explain: (elements, op) =>
-      `can't ${op.f} ${print(op.output)}: ${elements.length === 0 ? 'it is empty' : `next is ${elements[order.next(elements)]}`}`,
+      `can't ${op.f} ${print(op.output)}: ${elements.length === 0 ? 'there are no elements' : `the next element is ${elements[order.next(elements)]}`}`,
     closure: (all) =>
       closureByElement(all, (op) => {
         if (op.f === put) return { changes: [op.input] };

@@ -71,11 +71,11 @@ export const casRegister: KnownModel<CasRegisterOps, unknown> = {
   equals: same,
   describe: print,
   explain(value, op) {
-    if (op.f === 'read') return `can't read ${print(op.output)} from ${print(value)}`;
+    if (op.f === 'read') return `can't read ${print(op.output)}: the register holds ${print(value)}`;
     const [from, to] = op.input as readonly [unknown, unknown];
     return op.output === false
-      ? `can't fail to replace ${print(from)} with ${print(to)}: it is ${print(value)}`
-      : `can't replace ${print(from)} with ${print(to)}: it is ${print(value)}`;
+      ? `the compare-and-set from ${print(from)} to ${print(to)} should have succeeded, because the register holds ${print(value)}`
+      : `can't replace ${print(from)} with ${print(to)}: the register holds ${print(value)}`;
   },
   closure: (whole) => registerClosure(whole, (f) => REGISTER_ACTIONS[f as 'read']),
 };

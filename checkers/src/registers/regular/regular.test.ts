@@ -52,7 +52,7 @@ describe('a picture of each anomaly:', () => {
         B               |─ read → ∅ ─|`,
       kind: 'stale read',
       explanation:
-        'Client 1 read at 0.024 s and got ∅, the initial value, although client 0’s write of 1 had completed 1 ms earlier.',
+        'Client 1 read at 0.024 s and got null, the initial value, although client 0’s write of 1 had completed 1 ms earlier.',
       broken: names,
     },
     {

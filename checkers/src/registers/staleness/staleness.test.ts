@@ -211,7 +211,7 @@ describe('a picture of each anomaly:', () => {
         B                                            |─ read → ∅ ─|`,
       kind: 'stale read',
       explanation:
-        'Client 1 read at 0.053 s and got ∅, although client 0’s write of 1 had ended at 0.023 s, and the initial value is the oldest. The history would be linearizable only if reads had begun 30 ms earlier; the limit is 20 ms.',
+        'Client 1 read at 0.053 s and got null, although client 0’s write of 1 had ended at 0.023 s, and the initial value is the oldest. The history would be linearizable only if reads had begun 30 ms earlier; the limit is 20 ms.',
     },
     {
       title: 'an older value after a newer one',
@@ -221,7 +221,7 @@ describe('a picture of each anomaly:', () => {
         B   |─ read → 1 ─| |─ read → ∅ ─|`,
       kind: 'stale read',
       explanation:
-        'Client 1 read at 0.027 s and got ∅, the initial value, although a newer value, 1, was already present by then, and had been for 2 ms.',
+        'Client 1 read at 0.027 s and got null, the initial value, although a newer value, 1, was already present by then, and had been for 2 ms.',
     },
     {
       title: 'two versions that are read alternately',
