@@ -58,7 +58,7 @@ const workload: Workload<BankOps, BankOptions> = {
     ...writesWereKept(size, TRANSFERS),
     ...lastWriteWasSeen(lastTransfer(accounts), within),
     'a transfer succeeded': (history) => hasTransfer(history, true),
-    'a transfer was refused': (history) => hasTransfer(history, false),
+    'a transfer was rejected': (history) => hasTransfer(history, false),
   }),
 };
 

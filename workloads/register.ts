@@ -111,7 +111,7 @@ const register: Workload<RegisterOps, RegisterOptions> = {
       'a compare-and-set succeeded': hasResult('cas', (output) => output === true),
     }),
     ...(cas > 0 && {
-      'a compare-and-set was refused': hasResult('cas', (output) => output === false),
+      'a compare-and-set was rejected': hasResult('cas', (output) => output === false),
     }),
   }),
 };

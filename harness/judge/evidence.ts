@@ -189,7 +189,7 @@ function finalFindings({ endState, phases }: HistoryStatistics): Finding[] {
   const reason = `no operation${where} succeeded after all faults were healed`;
   return [
     {
-      what: 'keys that responded at the end',
+      what: 'keys that were available at the end',
       required: 'all',
       seen: `${count(keys - unanswered.length)} of ${count(keys || written)}`,
       enough: false,
@@ -287,7 +287,7 @@ function endFindings(
     },
     ...crashes.map((crash) => crashFinding(crash, requires.allowCrashes === true)),
     // This is only a note, because imprecise timestamps can hide a violation but cannot create one.
-    ...coarse.map((delay) => note('timestamps are imprecise', delay)),
+    ...coarse.map((delay) => note('precision of timestamps', delay)),
   ];
 }
 

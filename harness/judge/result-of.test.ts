@@ -161,7 +161,7 @@ table('the end of a run', [
   [
     'a key did not answer',
     { annotations: phases('main', 'final', 'end'), more: finalReads('fail'), requires: BASIC },
-    'undecided: keys that responded at the end',
+    'undecided: keys that were available at the end',
   ],
   [
     'a written key was left out',
@@ -176,7 +176,7 @@ table('the end of a run', [
   [
     'the final phase invoked nothing',
     { annotations: phases('main', 'final', 'end') },
-    'undecided: keys that responded at the end',
+    'undecided: keys that were available at the end',
   ],
   [
     'a key of a cache did not answer',

@@ -59,7 +59,7 @@ test('transactions on logs show the offsets of their entries', () => {
   expect(formatInvocation({ f: 'txn', input })).toBe('send x 5, poll');
   expect(formatResponse({ f: 'txn', input, outcome: 'ok', output })).toBe('at 3, x = [2:4 3:5], y = [0:1]');
   expect(formatResponse({ f: 'poll', input: [['poll']], outcome: 'ok', output: [['poll', {}]] })).toBe(
-    'null',
+    'nothing',
   );
 });
 

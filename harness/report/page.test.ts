@@ -134,7 +134,7 @@ test('a pass does not claim that no violation exists', async () => {
 
 test('missing evidence is marked', async () => {
   const text = textOf(await pageOf('undecided'));
-  expect(text).toContain('a compare-and-set was refused never at least once ✗ no');
+  expect(text).toContain('a compare-and-set was rejected never at least once ✗ no');
   expect(text).toContain('? linearizable');
 });
 

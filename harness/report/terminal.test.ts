@@ -135,7 +135,7 @@ test('an undecided run gives the reason and the missing evidence', () => {
   const block = plain(samples.undecided());
   expect(block).toContain('? toykv · register is undecided  the checker ran out of its 60 s on 1 of 40 keys');
   expect(block).toContain('? linearizable');
-  expect(block).toContain('! a compare-and-set was refused: never (required: at least once)');
+  expect(block).toContain('! a compare-and-set was rejected: never (required: at least once)');
 });
 
 test('a violation needs no evidence, so none is missed', () => {

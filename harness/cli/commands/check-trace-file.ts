@@ -18,7 +18,7 @@ export async function checkTraceFile(path: string, options: CheckOptions): Promi
   const verdict = found.valid === 'unknown' ? 'undecided' : found.valid ? 'pass' : 'violation';
   const lines = [
     `${path}: ${verdict}`,
-    `  ${found.checker}, ${events} events`,
+    `  checked ${events} events against the ${found.checker}`,
     ...(found.reason === undefined ? [] : [`  reason: ${found.reason}`]),
     ...found.anomalies.map(
       ({ kind, operations, explanation }) =>

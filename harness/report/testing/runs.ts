@@ -402,7 +402,7 @@ export function undecided(): SampleRun {
       reason: 'the checker ran out of its 60 s on 1 of 40 keys',
       evidence: [
         ...evidence(measured).slice(0, 3),
-        { what: 'a compare-and-set was refused', required: 'at least once', seen: 'never', enough: false },
+        { what: 'a compare-and-set was rejected', required: 'at least once', seen: 'never', enough: false },
       ],
       checks: checks(measured, {
         checker: 'linearizable',

@@ -13,11 +13,11 @@ resume() { local node; for node; do kill -CONT $(pids "$node"); done; }
 on() { nsenter --net="/results/nodes/$1/place/network" "${@:2}"; }
 
 cat << 'END'
-The nodes are stopped, and the faults of this moment remain. n1 has the address 10.77.0.1, and so on.
-  nodes/n1/stdout.log, stderr.log   its output so far
-  nodes/n1/place/data               its data
-  pids n1                           its processes
-  resume n1                         let them go on, so that it answers
-  on n1 COMMAND                     run a command in its network
-  exit                              end the guest
+The nodes are stopped, and the current faults are still active. n1 has the address 10.77.0.1, and so on.
+  nodes/n1/stdout.log, stderr.log   the node's output so far
+  nodes/n1/place/data               its data directory
+  pids n1                           list its processes
+  resume n1                         resume its processes, so that it responds again
+  on n1 COMMAND                     run a command in its network namespace
+  exit                              shut down the virtual machine
 END

@@ -268,7 +268,7 @@ test.each([
   [
     'a node without a final read',
     'n1 |─ add 1 ─| |─ read → [1] ─|\nn2 |─ read → [] ─|',
-    'a final read is missing for n2, or came too soon after the last update;',
+    'there is no final read from n2, or it came too soon after the last update;',
   ],
   [
     'a set that is deleted as a whole',

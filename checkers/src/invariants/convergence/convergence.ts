@@ -241,7 +241,7 @@ function missingEvidence(
   const [first, ...others] = unread;
   if (first === undefined) return undefined;
   const more = others.length > 0 ? ` and ${others.length} more` : '';
-  return `a final read is missing for ${first}${more}, or came too soon after the last update; at the end of the test, read every key from every node`;
+  return `there is no final read from ${first}${more}, or it came too soon after the last update; at the end of the test, read every key from every node`;
 }
 
 /**

@@ -288,7 +288,7 @@ test('the extents count every lost, repeated and reordered entry once', async ()
   const { extents = [] } = await log().check(history, unlimited());
   expect(extents.map(describeExtent)).toEqual([
     '6 of 10 acknowledged entries were lost',
-    '1 of 11 log entries repeated an earlier one',
+    '1 of 11 log entries duplicated an earlier entry',
     '1 of 4 polls omitted entries',
     '1 of 4 polls returned entries that the client had already polled',
   ]);

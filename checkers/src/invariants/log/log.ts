@@ -131,7 +131,7 @@ const EFFECTS = [
   ['lost entry', 'acknowledged entries', passive('lost')],
   ['dirty read', 'log entries', 'had never been sent successfully'],
   ['inconsistent offset', 'offsets', 'held different entries'],
-  ['duplicate entry', 'log entries', 'repeated an earlier one'],
+  ['duplicate entry', 'log entries', 'duplicated an earlier entry'],
   ['reordered entries', 'log entries', passive('reordered')],
   ['read from the future', 'log entries', passive('polled before they were sent')],
   ['lost entry', 'polls', 'omitted entries'],

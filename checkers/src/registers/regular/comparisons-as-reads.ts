@@ -68,7 +68,7 @@ export function withRefusalsAsReads(
         anomalies: [explainRefusals(register, outcome)],
         disproves: ['linearizable', checker],
         extents: atLeast(
-          extent(1, registers.length, 'keys', 'refused a compare-and-set that should have succeeded'),
+          extent(1, registers.length, 'keys', 'rejected a compare-and-set that should have succeeded'),
         ),
         facts,
       });

@@ -116,7 +116,7 @@ export class Evidence {
     );
     const reason =
       first[a] < 0
-        ? 'the initial value is the oldest'
+        ? 'the initial value is older than any write'
         : `${this.#name(a)} is older, since it was present before ${clientName(newer)} ${newer.f === 'read' ? 'read' : 'began to write'} ${this.#name(b)}${atTime(newer.callTime)}`;
     const late = Number.isFinite(nanoseconds)
       ? ` The history would be linearizable only if reads had begun ${duration(nanoseconds)} earlier${limit}.`

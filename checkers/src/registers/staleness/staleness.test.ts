@@ -211,7 +211,7 @@ describe('a picture of each anomaly:', () => {
         B                                            |─ read → ∅ ─|`,
       kind: 'stale read',
       explanation:
-        'Client 1 read at 0.053 s and got null, although client 0’s write of 1 had ended at 0.023 s, and the initial value is the oldest. The history would be linearizable only if reads had begun 30 ms earlier; the limit is 20 ms.',
+        'Client 1 read at 0.053 s and got null, although client 0’s write of 1 had ended at 0.023 s, and the initial value is older than any write. The history would be linearizable only if reads had begun 30 ms earlier; the limit is 20 ms.',
     },
     {
       title: 'an older value after a newer one',
