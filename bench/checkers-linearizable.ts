@@ -98,7 +98,7 @@ function report(
   const rss = Math.round(process.memoryUsage().rss / 2 ** 20);
   const goal = target === undefined ? '' : `, target ${target} ms`;
   process.stdout.write(
-    `${name}: ${best.toFixed(0)} ms (processor ${processor.toFixed(0)} ms${goal}), ${rate} M operations/s, ${rss} MB resident\n`,
+    `${name}: ${best.toFixed(0)} ms (CPU time ${processor.toFixed(0)} ms${goal}), ${rate} M operations/s, ${rss} MB resident\n`,
   );
 }
 

@@ -264,7 +264,7 @@ function measureAwdit(program: string, level: string, file: string, valid: boole
   );
   const megabytes = Number(/(\d+) kB$/m.exec(output)?.[1]) / 1000;
   const verdict = output.includes(valid ? 'Consistent.' : 'Inconsistent.') ? '' : 'no verdict after ';
-  return `AWDIT ${verdict}${seconds.toFixed(2)} s with reading, ${megabytes.toFixed(0)} MB`;
+  return `AWDIT ${verdict}${seconds.toFixed(2)} s including reading, ${megabytes.toFixed(0)} MB`;
 }
 
 async function measureSize(transactions: number, folder: string): Promise<void> {

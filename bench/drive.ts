@@ -127,7 +127,7 @@ try {
   const { history, torn } = readJsonl(readFileSync(path));
   assert.equal(torn, undefined);
   assert.equal(history.length, operations.invoked, 'every operation is in the history');
-  assert.equal(operations.ok, operations.invoked, 'every operation was answered');
+  assert.equal(operations.ok, operations.invoked, 'every operation succeeded');
   assert.ok(history.outcome.every((code) => code === OK));
   assert.ok(history.returnTime.every(Number.isFinite));
   const checks = register.checkers(register.defaults, ['linearizable']);
@@ -147,7 +147,7 @@ try {
   const megabytes = Math.round(statSync(path).size / 1e6);
   console.log(
     `drive: ${rate.toLocaleString('en')} operations/s over ${took.toFixed(1)} s at concurrency ${plan.clients}, ` +
-      `${perProcessorSecond.toLocaleString('en')} per second of processor time (target ${target.toLocaleString('en')}); ` +
+      `${perProcessorSecond.toLocaleString('en')} per second of CPU time (target ${target.toLocaleString('en')}); ` +
       `${megabytes} MB of history, complete and linearizable; event loop delay: p99 ${loop.p99Ms} ms, maximum ${loop.maxMs} ms`,
   );
 } finally {

@@ -60,9 +60,9 @@ function night(): void {
     const { runs, tests, violations, seconds } = readNight(folder);
     if (violations < tests)
       throw new Error(`only ${violations} of ${tests} tests show the stale reads of toykv`);
-    if (runs.some(({ replays }) => replays)) throw new Error('the night did not take them as known');
+    if (runs.some(({ replays }) => replays)) throw new Error('the nightly run did not treat the violations as known');
     report(
-      `a night of ${tests} tests, with ${(seconds / tests).toFixed(1)} s of load each`,
+      `a nightly run of ${tests} tests, with ${(seconds / tests).toFixed(1)} s of load each`,
       timed.seconds / tests,
     );
   } finally {
@@ -72,7 +72,7 @@ function night(): void {
 
 const report = (what: string, seconds: number): void =>
   console.log(
-    `${what}: ${seconds.toFixed(2)} s of processor time for a history, ${Math.round(3600 / seconds)} in an hour`,
+    `${what}: ${seconds.toFixed(2)} s of CPU time per history, ${Math.round(3600 / seconds)} per hour`,
   );
 
 async function measure(firstSeed: number, count: number): Promise<void> {

@@ -24,7 +24,7 @@ function measure(checkout: string, system: string, options: string) {
   const began = performance.now();
   const bin = join(checkout, 'harness/cli/bin.js');
   const { status, output, seconds } = timeCommand([process.execPath, bin, ...words], { cwd: checkout });
-  if (status !== 0) throw new Error(`${system} has not passed in ${checkout}:\n${output}`);
+  if (status !== 0) throw new Error(`${system} did not pass in ${checkout}:\n${output}`);
   const tests = output.match(/^no (violation|verdict) in test/gm)?.length;
   return { wall: (performance.now() - began) / 1000, seconds, tests };
 }
@@ -36,7 +36,7 @@ try {
       measure(checkout, system, '--time 1s --seed 1');
       const { wall, seconds, tests } = measure(checkout, system, '--nemesis swarm --seed 2');
       console.log(
-        `${system}, ${checkout === root ? 'now' : commit}: ${tests} tests in ${wall.toFixed(1)} s, with ${seconds.toFixed(1)} s of processor time`,
+        `${system}, ${checkout === root ? 'now' : commit}: ${tests} tests in ${wall.toFixed(1)} s, with ${seconds.toFixed(1)} s of CPU time`,
       );
       return wall;
     }) as [number, number];

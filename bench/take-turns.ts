@@ -42,7 +42,7 @@ export class Subjects<Task extends object, Outcome> implements Disposable {
       const env = { ...process.env, SUBJECT: name, NODE_COMPILE_CACHE: cache };
       const child = this.#stack.use(fork(program, { cwd, env, execArgv: ['--conditions=@labrys/source'] }));
       const ended = new AbortController();
-      child.on('exit', () => ended.abort(`${name} has failed`));
+      child.on('exit', () => ended.abort(`${name} failed`));
       return { child, signal: ended.signal };
     });
   }

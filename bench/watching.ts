@@ -94,7 +94,7 @@ async function delay(system: string, runtime: Runtime, after: number): Promise<s
       stale.isDue = memory.length === 4;
     }
     if (hasViolation !== true || stop.signal.aborted) return;
-    told = `told after ${(wallSeconds() - (stale.at ?? Number.NaN)).toFixed(1)} s`;
+    told = `reported after ${(wallSeconds() - (stale.at ?? Number.NaN)).toFixed(1)} s`;
     stop.abort();
   };
   const { result } = await runTest(
@@ -133,7 +133,7 @@ async function measure(what: string, system: string, runtime: string): Promise<v
   );
   const ratio = (watched / without).toFixed(2);
   console.log(
-    `${system}, ${runtime}: ${Math.round(watched)} µs for each operation, ${Math.round(without)} without the checks: ${ratio} ×`,
+    `${system}, ${runtime}: ${Math.round(watched)} µs per operation, ${Math.round(without)} without the checks: ${ratio} ×`,
   );
 }
 

@@ -60,7 +60,7 @@ for (const test of [...TESTS, 'all']) {
     const some = runs.filter((run) => run.clone === clone && [run.test, 'all'].includes(test));
     const found = some.filter(({ isFound }) => isFound).length;
     const seconds = some.reduce((sum, run) => sum + run.seconds, 0);
-    return `${found} of ${some.length}${found > 0 ? `, ${(seconds / found).toFixed(0)} s for each` : ''}`;
+    return `${found} of ${some.length}${found > 0 ? `, ${(seconds / found).toFixed(0)} s per violation` : ''}`;
   });
   console.log(`| ${[test, ...cells].join(' | ')} |`);
 }
