@@ -4,7 +4,14 @@
  */
 export * from './kit.ts';
 // These types are also exported under their earlier names, so that existing protocols still compile.
-export type { HostRandom as Random, ProtocolNode as Node, ProtocolSession as Session } from './kit.ts';
+export type {
+  /** @deprecated Use `HostRandom`. */
+  HostRandom as Random,
+  /** @deprecated Use `ProtocolNode`. */
+  ProtocolNode as Node,
+  /** @deprecated Use `ProtocolSession`. */
+  ProtocolSession as Session,
+} from './kit.ts';
 export {
   highestProposal,
   paxosRules,

@@ -3,7 +3,7 @@ import {
   Unreachable,
   type Host,
   type Key,
-  type Node,
+  type ProtocolNode,
   type Protocol,
   withRules,
 } from 'labrys/kit';
@@ -49,7 +49,7 @@ function makeNode(
   host: Host<GossipMessages>,
   { antiEntropy, rumourMongering, push, pull, k }: GossipOptions,
   bug: Bug | undefined,
-): Node<GossipMessages, GossipOperations> {
+): ProtocolNode<GossipMessages, GossipOperations> {
   const { id, peers, clock, disk, random } = host;
   const log = new UpdateLog(host, bug);
   const rumours = new Rumours(k, () => random.fraction());

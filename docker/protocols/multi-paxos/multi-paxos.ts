@@ -1,7 +1,7 @@
 import {
   NotApplied,
   type Host,
-  type Node,
+  type ProtocolNode,
   type Protocol,
   type Timer,
   stateMachineClient,
@@ -43,7 +43,7 @@ const multiPaxos: Protocol<MultiPaxosMessages, StateMachineOperations> = ({ bug 
 };
 export default withRules(multiPaxos, multiPaxosRules);
 
-class MultiPaxos implements Node<MultiPaxosMessages, StateMachineOperations> {
+class MultiPaxos implements ProtocolNode<MultiPaxosMessages, StateMachineOperations> {
   readonly #host: Host<MultiPaxosMessages>;
   readonly #bug: Bug | undefined;
   readonly #acceptor: Acceptor;
@@ -77,7 +77,7 @@ class MultiPaxos implements Node<MultiPaxosMessages, StateMachineOperations> {
     stateForRead: () => this.#stateForRead(),
   });
 
-  readonly peer: Node<MultiPaxosMessages, StateMachineOperations>['peer'] = {
+  readonly peer: ProtocolNode<MultiPaxosMessages, StateMachineOperations>['peer'] = {
     prepare: async ({ ballot, from }, node) => {
       const isNew = isHigher(ballot, this.#acceptor.promised);
       if (isNew && node !== this.#host.id) this.#follow(undefined);

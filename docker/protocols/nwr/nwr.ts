@@ -3,7 +3,7 @@ import {
   Unreachable,
   type Host,
   type Key,
-  type Node,
+  type ProtocolNode,
   type Protocol,
   quorum,
   withRules,
@@ -37,7 +37,7 @@ function makeNode(
   host: Host<QuorumMessages>,
   { n, w, r, writeBack, readRepair, vectorClocks: usesClocks, sloppy }: QuorumOptions,
   bug: Bug | undefined,
-): Node<QuorumMessages, QuorumOperations> {
+): ProtocolNode<QuorumMessages, QuorumOperations> {
   const all = [host.id, ...host.peers].toSorted();
   const versions = usesClocks ? vectorClocks(bug) : lastWriteWins;
   const replica = new Replica(host.id, host.disk, versions, bug, host.stores);

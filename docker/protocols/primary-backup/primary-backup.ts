@@ -2,7 +2,7 @@ import {
   NotApplied,
   type Host,
   type Key,
-  type Node,
+  type ProtocolNode,
   type Protocol,
   type Command,
   withRules,
@@ -52,7 +52,7 @@ export default withRules(primaryBackup, backupRules);
 function viewServiceNode(
   host: Host<BackupMessages>,
   bug: Bug | undefined,
-): Node<BackupMessages, BackupOperations> {
+): ProtocolNode<BackupMessages, BackupOperations> {
   const service = new ViewService(host.disk, host.clock, host.peers.toSorted(), bug);
   const redirect = (): never => {
     throw new NotApplied('the view service stores no data', service.view?.primary);
@@ -69,7 +69,7 @@ function viewServiceNode(
 }
 
 /** A node that acts as either the primary or a backup, depending on what the view service decides. */
-class Replica implements Node<BackupMessages, BackupOperations> {
+class Replica implements ProtocolNode<BackupMessages, BackupOperations> {
   readonly #host: Host<BackupMessages>;
   readonly #viewService: string;
   readonly #mode: Mode;

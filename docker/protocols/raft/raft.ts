@@ -6,7 +6,7 @@ import {
   withRules,
   withTimeout,
   type Host,
-  type Node,
+  type ProtocolNode,
   type Protocol,
   type Timer,
 } from 'labrys/kit';
@@ -88,7 +88,7 @@ type RaftOperations = StateMachineOperations & {
   change: { in: MembershipChange; out: null };
 };
 
-class Raft implements Node<RaftMessages, RaftOperations> {
+class Raft implements ProtocolNode<RaftMessages, RaftOperations> {
   readonly #host: Host<RaftMessages>;
   readonly #settings: RaftSettings;
   readonly #bug: Bug | undefined;

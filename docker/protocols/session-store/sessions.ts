@@ -3,7 +3,7 @@ import {
   Unreachable,
   type Host,
   type Key,
-  type Node,
+  type ProtocolNode,
   type Protocol,
   withRules,
 } from 'labrys/kit';
@@ -32,7 +32,7 @@ function makeNode(
   host: Host<SessionMessages>,
   store: string,
   bug: Bug | undefined,
-): Node<SessionMessages, SessionOperations> {
+): ProtocolNode<SessionMessages, SessionOperations> {
   const all = [host.id, ...host.peers].toSorted();
   const central = all.at(-1) as string;
   /** The sessions that this node keeps in memory when `store=sticky` is set. */

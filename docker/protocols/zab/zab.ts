@@ -1,7 +1,7 @@
 import {
   NotApplied,
   type Host,
-  type Node,
+  type ProtocolNode,
   type Protocol,
   type Timer,
   stateMachineClient,
@@ -74,7 +74,7 @@ interface FollowerSession extends Session {
   readonly leader: string;
 }
 
-class Zab implements Node<ZabMessages, StateMachineOperations> {
+class Zab implements ProtocolNode<ZabMessages, StateMachineOperations> {
   readonly #host: Host<ZabMessages>;
   readonly #settings: Settings;
   readonly #history: History;
@@ -133,7 +133,7 @@ class Zab implements Node<ZabMessages, StateMachineOperations> {
     stateForRead: () => this.#stateForRead(),
   });
 
-  readonly peer: Node<ZabMessages, StateMachineOperations>['peer'] = {
+  readonly peer: ProtocolNode<ZabMessages, StateMachineOperations>['peer'] = {
     look: (): LookReply => ({ role: this.#role, vote: this.#vote() }),
 
     follow: ({ acceptedEpoch }, from) => {
