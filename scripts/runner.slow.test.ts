@@ -46,7 +46,7 @@ test('a test that fails only the first time fails the run', () => {
   expect(runWith(once)).toMatchObject({ status: 1, end: '1 passed, 1 failed, 0 skipped', left: [] });
 });
 
-test('a temporary folder that a test leaves fails the run, and is removed', () => {
+test('a temporary directory that a test leaves fails the run, and is removed', () => {
   expect(runWith(`fs.mkdirSync(tmpdir() + '/labrys-forgotten');`)).toMatchObject({
     status: 1,
     stdout: expect.stringContaining('left in the temporary directory: labrys-forgotten'),

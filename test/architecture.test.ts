@@ -86,7 +86,7 @@ const imports: readonly Import[] = sources.flatMap((file) =>
   }),
 );
 
-test('folders import only what their row allows', () => {
+test('directories import only what their row allows', () => {
   expect(sources.length).toBeGreaterThan(10);
   const broken = imports.filter(({ file, target }) => {
     if (target === undefined) return false;
@@ -96,7 +96,7 @@ test('folders import only what their row allows', () => {
   expect(broken.map(({ file, specifier }) => `${file} imports ${specifier}`)).toEqual([]);
 });
 
-test('each folder of the harness has a row, and is named in ARCHITECTURE.md', () => {
+test('each directory of the harness has a row, and is named in ARCHITECTURE.md', () => {
   const folders = globSync('harness/*/', { cwd: root }).filter((path) => !path.endsWith('.ts'));
   const rows = Object.keys(mayImport).filter((row) => row.startsWith('harness/'));
   expect(folders.toSorted()).toEqual(rows.toSorted());
@@ -240,7 +240,7 @@ function targetOf(file: string, specifier: string): string | undefined {
   return relative(root, join(root, dirname(file), specifier));
 }
 
-test('only the registry of runs creates temporary folders, so that `labrys clean` finds all that a killed run has left', () => {
+test('only the registry of runs creates temporary directories, so that `labrys clean` finds all that a killed run has left', () => {
   const shipped = globSync('{harness,workloads,nemesis,docker}/**/*.{ts,pl,sh}', { cwd: root }).filter(
     isShipped,
   );

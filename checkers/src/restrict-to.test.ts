@@ -26,7 +26,7 @@ test('other operations are ignored, and anomalies refer to ids of the whole hist
   expect(verdict).toMatchObject({ valid: false, anomalies: [{ operations: [1, 3] }] });
 });
 
-test('the mark, the possible states and the longest order refer to the whole history as well', async () => {
+test('the impossible operation, the possible states and the longest order refer to the whole history as well', async () => {
   const events = [
     { process: 0, f: 'ping' },
     { process: 0, f: 'add', value: 2 },

@@ -365,6 +365,6 @@ test.each([
   ['bank', edn('transfer', '{:from 0 :to 1 :amount 5}', 'nil') + edn('read', 'nil', '{}')],
   ['redelivery', edn('enqueue', '1', '1') + edn('receive', 'nil', '{:body 1 :tag 7}')],
   ['queue', edn('enqueue', '1', '1') + edn('dequeue', 'nil', '{:body 1 :tag 7}')],
-])('answers of another form are no evidence for the model %s', async (model, text) => {
+])('responses of another form are not evidence for the model %s', async (model, text) => {
   expect(await judge(text)).toMatch(new RegExp(`for the (guessed )?model ${model}\\b`));
 });

@@ -60,7 +60,7 @@ function replaced({ f, value }: HistoryEvent, shape: unknown, isInside: boolean)
 const cases = checkerCases.filter(({ checker }) => checker.description?.operations);
 
 test.each(cases)(
-  '$name: an answer of an unexpected shape is no violation, and a history of such answers does not pass',
+  '$name: a response of an unexpected shape is not a violation, and a history of such responses does not pass',
   async ({ checker, history: generate }) => {
     const model = descriptionOf(checker).id;
     await fc.assert(
@@ -129,6 +129,6 @@ test.each([
   [edn('generate nil nil', 'generate nil nil'), 'undecided'],
   [edn('generate nil false', 'generate nil false'), 'refused'],
   [edn('read nil {:a 5 :b 5}', 'transfer [:a :b 1] nil', 'read nil 10'), 'refused'],
-])('an answer is understood or refused: %s', async (text, verdict) => {
+])('a response is understood or rejected: %s', async (text, verdict) => {
   expect(await judge(text)).toBe(verdict);
 });

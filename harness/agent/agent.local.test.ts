@@ -126,7 +126,7 @@ describe.skipIf(!unlessInside.here)(`the network agent${unlessInside.reason}`, (
     expect(await lan.network.probe([n1ToN2])).toEqual([true]);
   });
 
-  test('the agent refuses invalid requests, and continues', async () => {
+  test('the agent rejects invalid requests, and continues', async () => {
     const refused = lan.machine.agent.request('neighbour', 'n9', '10.0.0.1', '02:00:00:00:00:01');
     await expect(refused).rejects.toThrow(AgentRefusal);
     await expect(refused).rejects.toThrow('no namespace n9');

@@ -44,7 +44,7 @@ describe('outputs', () => {
     expect(outputAfter([6], '6', { f: 'write', input: 6 })).toBeUndefined();
   });
 
-  test.for([6, null, [], [5, 6], false, 'commit', ['pending', 2, null]])('%j is an answer', (output) => {
+  test.for([6, null, [], [5, 6], false, 'commit', ['pending', 2, null]])('%j is a response', (output) => {
     expect(outputAfter([6], output)).toBeUndefined();
   });
 });
@@ -74,7 +74,7 @@ describe('writes that do not wait for the system', () => {
     expect(await messageOf(withoutAwait, { mayAnswerAtOnce: true })).toBeUndefined();
   });
 
-  test('are not those that wait, return an answer, or block the process', async () => {
+  test('are not those that wait, return a response, or block the process', async () => {
     expect(await messageOf(request)).toBeUndefined();
     expect(await messageOf(async () => false)).toBeUndefined();
     expect(await messageOf(async () => void execFileSync('true'))).toBeUndefined();

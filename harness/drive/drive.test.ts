@@ -51,7 +51,7 @@ test('without a rate, each client invokes its next operation as soon as the last
   expect(summary.operations.shed).toBe(0);
 });
 
-test('acknowledged operations are ok, refused ones fail, unknown ones info, except for reads', async () => {
+test('acknowledged operations are ok, rejected ones fail, unknown ones info, except for reads', async () => {
   const { history } = await driven(
     { faults: [scheduled(0, 'kill', 1000, 3000)] },
     { misbehaviour: { lossyPercent: 10 } },
@@ -98,7 +98,7 @@ test('a process is retired after an info event, and its successor uses the same 
   expect(retired.size).toBeGreaterThan(20);
 });
 
-test('an answer after the deadline completes the operation, while the worker has continued', async () => {
+test('a response after the deadline completes the operation, while the worker has continued', async () => {
   const { history, summary, text, annotations } = await driven({
     faults: [scheduled(0, 'isolate', 1000, 3000)],
   });
@@ -118,7 +118,7 @@ test('an answer after the deadline completes the operation, while the worker has
   expect(late.length).toBeGreaterThan(4);
 });
 
-test('a late refusal completes the operation as failed, and a late error leaves it unknown', async () => {
+test('a late rejection completes the operation as failed, and a late error leaves it unknown', async () => {
   const answering = (error: () => Error): System => ({
     ...registerCluster(virtualTime(), ['n1'], 1).system,
     ready: async () => {},
@@ -1235,12 +1235,12 @@ describe('sessions', () => {
     expect([...tokens]).toEqual([undefined]);
   });
 
-  test('the history has the node that answered', async () => {
+  test('the history has the node that responded', async () => {
     const { operations } = await withSessions(({ answeredBy }, perform) => (answeredBy('n2'), perform()));
     expect(new Set(operations.map(({ node }) => node))).toEqual(new Set(['n2']));
   });
 
-  test('an answer by something that is no node is a mistake of the client', async () => {
+  test('a response from something that is not a node is a mistake in the client', async () => {
     const { summary } = await withSessions(({ answeredBy }, perform) => (answeredBy('db:5432'), perform()));
     expect(summary.failure?.message).toContain(
       "passed 'db:5432' to answeredBy, which is not the name of a node",

@@ -109,13 +109,13 @@ const allAt = (server: string): string[] => ['x0', 'x1', 'x2'].map((key) => `${k
 const keysOf = (read: readonly string[]): string[] => [...new Set(read.map((one) => one.slice(0, 2)))];
 
 test.each([1, 2, 3])(
-  'with %i clients, failed final reads reach the only node that answers',
+  'with %i clients, failed final reads reach the only node that responds',
   async (clients) => {
     expect((await ending({ answers: (server) => server === 'n3', clients })).read).toEqual(allAt('n3'));
   },
 );
 
-test('a final read is repeated until a slow system answers, and given up if it never does', async () => {
+test('a final read is repeated until a slow system responds, and given up if it never does', async () => {
   const slow = await ending({ answers: (_, key, seconds) => key !== 'x1' || seconds > 17 });
   expect(keysOf(slow.read)).toEqual(['x0', 'x1', 'x2']);
   const broken = await ending({ answers: (_, key) => key !== 'x1' });

@@ -132,7 +132,7 @@ test.each([
   expect(abortedAt).toEqual([100]);
 });
 
-test('a late answer counts in the final phase, but not once the next phase has begun', async () => {
+test('a late response counts in the final phase, but not once the next phase has begun', async () => {
   expect((await twice('write', late(answer), { phases: [final] })).operations[0]?.outcome).toBe('ok');
   const { operations } = await twice('write', late(answer), {
     phases: [main({ seconds: 0.2 }), final],
@@ -258,13 +258,13 @@ test.each([answer, refuse, late(answer)])(
   },
 );
 
-test('the history has the node that answered, which must be a node', async () => {
+test('the history has the node that responded, which must be a node', async () => {
   const by = (node: string) => twice('write', ({ answeredBy }) => answeredBy(node));
   expect((await by('n2')).operations.map(({ node }) => node)).toEqual(['n2', 'n1']);
   await expect(by('db:5432')).rejects.toThrow('not the name of a node');
 });
 
-test('a client that only ever throws ends the run, unless the system refuses or there were faults', async () => {
+test('a client that only ever throws ends the run, unless the system rejects the operations or there were faults', async () => {
   const run = (behavior: Behavior, hadFaults: boolean) =>
     play({
       phases: [main({ perSecond: 20, seconds: 12 })],

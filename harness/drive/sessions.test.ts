@@ -116,7 +116,7 @@ describe('a client that drops the token during a call', () => {
     );
   }
 
-  test('gets a correct store accused only if it does not say so', async () => {
+  test('causes a false positive only if it does not say so', async () => {
     expect([await isCausal(true), await isCausal(false)]).toEqual([[true], [false]]);
   });
 });
@@ -171,7 +171,7 @@ describe('under load', () => {
     expect([count(operations, 'node'), count(operations, 'session')]).toEqual([2, expected]);
   });
 
-  test.each(['operations', 'connections'])('a session leaves a node that refuses its %s', async (refused) => {
+  test.each(['operations', 'connections'])('a session leaves a node that rejects its %s', async (refused) => {
     const refuse = ({ name }: Node): void => {
       if (name === 'n1') throw new NotApplied('refused');
     };
@@ -212,7 +212,7 @@ describe('under load', () => {
     expect(new Set(operations.map(({ node }) => node))).toEqual(new Set(['n1', 'n2']));
   });
 
-  test('a call that awaits a late answer keeps the old session, and its worker begins another', async () => {
+  test('a call that awaits a late response keeps the old session, and its worker begins another', async () => {
     const { operations } = await play({
       ...one,
       sessions: STAYING,

@@ -93,7 +93,7 @@ test('the first write that is acknowledged after a change is read at every node'
   expect(placesOf(readsIn(operations))).toEqual(['y at n1', 'y at n2', 'y at n3']);
 });
 
-test('clients that were paused first read the keys of the last write and of the last answer', async () => {
+test('clients that were paused first read the keys of the last write and of the last response', async () => {
   const { operations } = await play({
     source: () => atFirstNode([0, write('x', 1)], [100, read('y')], [200, write('z', -1)]),
     perform: failByValue,

@@ -89,7 +89,7 @@ test.each<readonly [string, readonly Call[], readonly Final[], readonly Call[]]>
   expect(after(main, final).reads()).toEqual(expected);
 });
 
-test('a node has read a key only if it has answered itself', () => {
+test('a node has read a key only if it served the read itself', () => {
   const keys = after(
     [],
     [
@@ -124,7 +124,7 @@ test('beside reads of keys, an operation without a key is not repeated at anothe
   ).toEqual([poll]);
 });
 
-test('only new answers count as progress', () => {
+test('only new responses count as progress', () => {
   const first: Final = [readX, 'ok'];
   const progress = (next: Final): number => after([], [first, next]).answers - after([], [first]).answers;
   expect([first, [readY, 'fail'] as const].map(progress)).toEqual([0, 0]);

@@ -93,7 +93,7 @@ test('with `forward` no node goes back, and with `downgrade` all do', async () =
   expect((await upgraded({ variant: 'downgrade' })).counts.slice(0, 7)).toEqual([1, 2, 3, 2, 1, 0, 1]);
 });
 
-test('a node that refuses a downgrade has crashed, gets the new version again, and is no violation', async () => {
+test('a node that refuses a downgrade has crashed and gets the new version again, which is not a violation', async () => {
   const { counts, annotations } = await upgraded({ variant: 'downgrade', refusesDowngrade: true });
   expect(counts).toEqual([1, 2, 3, 2, 3]);
   expect(annotations.filter(({ name }) => name === 'crash' || name === 'violation')).toMatchObject([

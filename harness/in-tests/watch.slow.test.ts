@@ -12,7 +12,7 @@ test.each([
   ['coalesced', 'resumes-with-latest-values'],
   ['concurrent', undefined],
 ])(
-  'a store that keeps the promise of %s events passes, although it compacts its log',
+  'a store that provides the guarantee of %s events passes, although it compacts its log',
   async (events, bug) => {
     const { result, verdicts } = await run(events, bug);
     expect(result.verdict, result.sentence).toBe('pass');
@@ -34,6 +34,6 @@ test.each([
   ['never-replicates', 'concurrent', 'diverged'],
   ['forgets-everything', 'all', 'lost'],
   ['forgets-everything', 'concurrent', 'lost'],
-])('a store that %s breaks the promise of %s events: %s', async (bug, events, kind) => {
+])('a store that %s breaks the guarantee of %s events: %s', async (bug, events, kind) => {
   expect((await run(events, bug)).kinds).toContain(kind);
 });

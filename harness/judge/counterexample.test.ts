@@ -62,7 +62,7 @@ test('faults are shown that were active during the operations, or else in the se
   expect(faultsAround([], faults)).toEqual([]);
 });
 
-test('the last restart of the node that answered is shown, too, because it may have lost the value', () => {
+test('the last restart of the node that responded is shown, too, because it may have lost the value', () => {
   const fault = (name: string, node: string, from: number, to: number): RecordedFault => ({
     name,
     what: node,
@@ -124,7 +124,7 @@ test('a counterexample that fills several screens keeps the read in question', (
   expect(omitted).toBe('285 more operations are not shown: add, with a sum of 1,140.');
 });
 
-test('in a user’s model, null is shown as an answer only for operations that can return values', () => {
+test('in a user’s model, null is shown as a response only for operations that can return values', () => {
   const calls = [
     ['put', null],
     ['get', 1],

@@ -74,7 +74,7 @@ test('the keys that were not used for the longest time are forgotten, and excuse
   expect(next()).toEqual(['write x 1', 'read x 1', 'read x 2', 'cas x 8 9']);
 });
 
-test('an update has an unknown outcome and a session of its own until its answer comes, even a late one', () => {
+test('an update has an unknown outcome and a session of its own until its response comes, even a late one', () => {
   const { recorder, perform, operations } = recording();
   const write = () => (perform('x', ['read', undefined, null]), operations()[0]);
   const unanswered = { outcome: 'info', session: expect.not.toBeOneOf([7, 100]) };
@@ -86,14 +86,14 @@ test('an update has an unknown outcome and a session of its own until its answer
   expect(write()).toMatchObject({ outcome: 'ok', session: 8, node: 'n2' });
 });
 
-test('the answer of a cas and the session of an operation are kept', () => {
+test('the response of a cas and the session of an operation are kept', () => {
   const { recorder, operations } = recording();
   recorder.invoke(0, 'n1', 'cas', 'x', [1, 2], 7);
   recorder.end(0, 'ok', 'cas', 'x', false);
   expect(operations()).toMatchObject([{ output: false, session: 7 }]);
 });
 
-test('a call that is still open gets its answer, however many others have timed out', () => {
+test('a call that is still open gets its response, however many others have timed out', () => {
   const { recorder, perform, operations } = recording();
   recorder.invoke(0, 'n1', 'write', 'x', 1);
   for (let i = 0; i < 1100; i++) perform('y', ['write', i, undefined, 'info']);

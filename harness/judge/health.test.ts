@@ -238,7 +238,7 @@ test.each<readonly [string, readonly Event[], readonly [from: number, to: number
     [...fault('kill', ['n1', 'n2'], 0.5, 1), ...fault('kill', ['n1', 'n2'], 22, 25)],
     [2, 20, 18],
   ],
-])('writes are refused from 2 s to 20 s: %s', (_, more, [from, to, healthy]) => {
+])('writes are rejected from 2 s to 20 s: %s', (_, more, [from, to, healthy]) => {
   expect(health([...refusals(2, 20), ...more]).silence).toEqual({ from, to, healthy });
 });
 

@@ -428,7 +428,7 @@ test.each([
   { workload: any(set), add: 7, lacking: [6] },
   { workload: any(counter), add: 7, lacking: 6 },
 ])(
-  'an eventually consistent $workload.name is accused only by reads after the faults',
+  'an eventually consistent $workload.name can have a violation only in reads after the faults',
   async ({ workload, add, lacking }) => {
     const phase = (what: string, time: number) => ({ type: 'mark', name: 'phase', what, time }) as const;
     const done = (
@@ -595,7 +595,7 @@ test('an incomplete last line is skipped and reported', async () => {
   expect(result.metrics.operations).toBe(1500);
 });
 
-test('a malformed history is refused with the position of the error', async () => {
+test('a malformed history is rejected with the position of the error', async () => {
   await expect(judged(load(), { tail: 'no JSON\n' })).rejects.toThrow(/history\.jsonl:3001:2: expected JSON/);
 });
 
@@ -637,7 +637,7 @@ test.each(['hoards', 'hoards buffers'])(
   120_000,
 );
 
-test('a user’s workload can be in any folder, and imports this installation', async () => {
+test('a user’s workload can be in any directory, and imports this installation', async () => {
   const elsewhere = await mkdtemp(join(tmpdir(), 'labrys-own-'));
   onTestFinished(() => rm(elsewhere, { recursive: true }));
   const file = join(elsewhere, 'own.mjs');
@@ -682,7 +682,7 @@ test('with basic evidence a short run passes and says what it lacks, but not if 
   expect((await judged(refused, { requires })).verdict).toBe('undecided');
 });
 
-test('operations that fail, have no answer or a late one count against the availability', async () => {
+test('operations that fail, have no response or a late one count against the availability', async () => {
   const verdictOf = (availability: number, events: readonly UnnumberedEvent[]) =>
     judged(events, { requires: { ...plan.requires, evidence: 'basic', availability } });
   expect((await verdictOf(1, tenWrites(['ok', 1000]))).verdict).toBe('pass');

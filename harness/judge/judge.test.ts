@@ -63,7 +63,7 @@ test('a run that the caller knows to be incomplete does not pass', async () => {
   expect(summaryOf(await judged(['fine'], { cutShort }))).toEqual(['could-not-run', true]);
 });
 
-test('if the survey of the history throws, the run cannot pass, but a violation counts', async () => {
+test('if computing the statistics of the history throws, the run cannot pass, but a violation counts', async () => {
   const workload = { sometimes: () => expect.unreachable() };
   const result = await judged(['fine'], { workload });
   expect(summaryOf(result)).toEqual(['undecided', true]);

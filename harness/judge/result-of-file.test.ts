@@ -27,7 +27,7 @@ describe.each([{ operations }, undefined])('with the history %j', (run) => {
   });
 });
 
-test('a file with marks has its faults in the sentence and in the counterexample', () => {
+test('a file with annotations has its faults in the sentence and in the counterexample', () => {
   const run = { operations, faults: [{ from: 0.5, to: 3 }] };
   expect(resultOf({}, run).sentence).toContain('under 1 confirmed fault');
   expect(resultOf({ valid: false, anomalies: [STALE] }, run).counterexample).toMatchObject({

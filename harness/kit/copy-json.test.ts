@@ -39,7 +39,7 @@ test.each([7, { a: 7 }])('a long frozen list of %j is copied like any other', (e
   expect(copyJson(stored)).toEqual(list);
 });
 
-test('what JSON cannot hold is refused', () => {
+test('values that JSON cannot represent are rejected', () => {
   const cycle: unknown[] = [];
   cycle.push(cycle);
   for (const value of [cycle, { n: 1n }]) expect(() => copyJson(value)).toThrow(Error);

@@ -15,7 +15,7 @@ test('an image contains the files that its node needs, and no others', () => {
   expect(paths.filter((path) => /test|node_modules|\/sim\/|README/.test(path))).toEqual([]);
 });
 
-test('an image contains the files that the protocol imports from other folders, transitively', () => {
+test('an image contains the files that the protocol imports from other directories, transitively', () => {
   const folder = mkdtempSync(join(tmpdir(), 'labrys-image-'));
   try {
     cpSync(example, join(folder, 'mine'), { recursive: true });

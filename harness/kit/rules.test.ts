@@ -38,7 +38,7 @@ const protocol: Protocol<Messages, Operations> =
     };
   };
 
-test('the rules see an immediate answer before a message that arrives at the same time', async () => {
+test('the rules see an immediate response before a message that arrives at the same time', async () => {
   const seen: string[] = [];
   const count = () => {
     seen.push('request');
@@ -59,7 +59,7 @@ test('the rules see an immediate answer before a message that arrives at the sam
   expect(seen).toEqual(['request', 'answer', 'request', 'answer']);
 });
 
-test('an answer that promises durable changes must follow their sync', async () => {
+test('a response that promises durable changes must follow their sync', async () => {
   const settings: RuleSettings<Messages, Operations> = { durable: { store: true, own: (synced) => synced } };
   expect(await brokenRules(withRules(protocol, settings), [['write', 1]])).toEqual([]);
   expect(await brokenRules(withRules(protocol, settings), [['write', 1]], 'answers-before-sync')).toEqual([
@@ -76,7 +76,7 @@ test('an answer that promises durable changes must follow their sync', async () 
   ).toHaveLength(1);
 });
 
-test('rules see requests before the node handles them, answers after that, and what is stored', async () => {
+test('rules see requests before the node handles them, responses after that, and what is stored', async () => {
   const settings: RuleSettings<Messages, Operations> = {
     rules: ({ id, disk, broken }, progress) => {
       const count = (): number => disk.list('values').items.length;

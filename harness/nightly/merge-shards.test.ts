@@ -50,7 +50,7 @@ test.each<readonly [name: string, of: Readonly<Record<number, RunVerdict | undef
   ['all passed', {}, 0],
   ['one found a violation', { 5: 'violation' }, 1],
   ['one was killed before its last test', { 6: undefined }, 3],
-])('four shards are merged into one night: %s', async (_, results, exitCode) => {
+])('four shards are merged into one nightly run: %s', async (_, results, exitCode) => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-merge-'));
   const shards = await fourShards(folder.path, (i) => (i in results ? results[i] : 'pass'));
   const merged = join(folder.path, 'merged');
@@ -64,7 +64,7 @@ test.each<readonly [name: string, of: Readonly<Record<number, RunVerdict | undef
   expect(junit.match(/<testcase /g)).toHaveLength(tests.length);
 });
 
-test('--keep removes runs from the merged folder, and none from the shards', async () => {
+test('--keep removes runs from the merged directory, and none from the shards', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-merge-'));
   const shards = await fourShards(folder.path, (i) => (i === 4 ? 'violation' : 'pass'));
   const [shard, results] = [shards[0]!, join(folder.path, 'merged')];

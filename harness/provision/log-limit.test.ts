@@ -57,7 +57,7 @@ test('a link does not make it shorten a file outside the run', () => {
   expect(readFileSync(join(folder.path, 'outside/stdout.log'))).toHaveLength(1000);
 });
 
-test.each(['10', '1kB', '3GB', 'none'])('LABRYS_MAX_LOG=%s is refused', (value) => {
+test.each(['10', '1kB', '3GB', 'none'])('LABRYS_MAX_LOG=%s is rejected', (value) => {
   vi.stubEnv('LABRYS_MAX_LOG', value);
   expect(logLimit).toThrow(`LABRYS_MAX_LOG=${value}: should be a size from 100kB to 2GB`);
   vi.unstubAllEnvs();

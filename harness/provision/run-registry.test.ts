@@ -29,7 +29,7 @@ afterEach(() => {
   rmSync(shared, { recursive: true });
 });
 
-test('the data of a run that is recorded in a temporary folder belongs to no results folder', async () => {
+test('the data of a run that is recorded in a temporary directory belongs to no results directory', async () => {
   await using shrinking = await registerRun({ run: `shrinking-${process.pid}`, folders: [] });
   const run = `inner-${process.pid}`;
   const kept = '/project/results/a/nodes/n1/data';
@@ -50,7 +50,7 @@ function claim(folder: string, victim: string): void {
 
 const runs = async (): Promise<readonly string[]> => (await localLeftovers()).map(({ run }) => run);
 
-test('a killed run’s folders are removed', async () => {
+test('a killed run’s directories are removed', async () => {
   const victim = join(shared, 'data');
   mkdirSync(victim);
   claim(join(shared, 'labrys-local-killed'), victim);
@@ -60,7 +60,7 @@ test('a killed run’s folders are removed', async () => {
   expect([existsSync(victim), await runs()]).toEqual([false, []]);
 });
 
-test('a run that was killed while it registered has left only that folder', async () => {
+test('a run that was killed while it registered has left only that directory', async () => {
   const folder = join(shared, 'labrys-kubernetes-killed');
   mkdirSync(folder, { mode: 0o700 });
   utimesSync(folder, 0, 0);
@@ -70,7 +70,7 @@ test('a run that was killed while it registered has left only that folder', asyn
   expect(existsSync(folder)).toBe(false);
 });
 
-test('a folder of somebody else with a similar name is no leftover', async () => {
+test('another program’s directory with a similar name is not a leftover', async () => {
   const folder = join(shared, 'labrys-local-images');
   mkdirSync(folder, { mode: 0o700 });
   writeFileSync(join(folder, 'notes.txt'), 'mine');
@@ -111,7 +111,7 @@ test.runIf(process.getuid?.() === 0)('root ignores what other users registered',
   expect(await runs()).toEqual([]);
 });
 
-test('a folder is not removed if a link now leads from its path to another one', async () => {
+test('a directory is not removed if a link now leads from its path to another one', async () => {
   const results = join(shared, 'results');
   mkdirSync(join(results, 'run'), { recursive: true });
   symlinkSync('results', join(shared, 'linked-results'));

@@ -15,7 +15,7 @@ const recorded = (name: string, what: string, more: Partial<RecordedMark> = {}):
   ...more,
 });
 
-test('a misspelled mark does not compile, neither where it is written nor where it is read', () => {
+test('a misspelled annotation does not compile, neither where it is written nor where it is read', () => {
   const recorder = memoryRecorder(realTime());
   recorder.annotate('role', 'n1 leads', { details: { role: 'leader', term: 1 } });
   // @ts-expect-error: no mark has this name.
@@ -45,14 +45,14 @@ test('the faults of earlier versions are read as those of this one', () => {
   expect(knownAnnotation(recorded('kill', 'n1', { ends: 3 }))).toMatchObject({ name: 'heal', ends: 3 });
 });
 
-test('a violation remains one if a detail is malformed, and an unknown mark keeps its time', () => {
+test('a violation remains one if a detail is malformed, and an unknown annotation keeps its time', () => {
   expect(
     knownAnnotation(recorded('violation', 'two leaders', { details: { check: 'x', since: 'now' } })),
   ).toEqual(recorded('violation', 'two leaders', { details: { check: 'x' } }));
   expect(knownAnnotation(recorded('start-partition', 'halves'))).toEqual(recorded('other', 'halves'));
 });
 
-test('every mark of a file becomes one that the schema accepts', () => {
+test('every annotation in a file becomes one that the schema accepts', () => {
   const name = fc.constantFrom('kill', ...ANNOTATION_NAMES);
   const field = fc.constantFrom(
     'evidence',

@@ -62,7 +62,7 @@ test('recorded events are read back unchanged', () => {
   );
 });
 
-test('marks are numbered together with events, and keep their fields', () => {
+test('annotations are numbered together with events, and keep their fields', () => {
   const recorder = memoryRecorder(realTime());
   const begun = recorder.annotate('fault', 'kill n1', { nodes: ['n1'], details: { fault: 'kill' } });
   recorder.invoke(0, 'n1', 'read', 'x', undefined);

@@ -20,7 +20,7 @@ test('a run with a missing, incomplete or invalid history still has a report', a
   expect(await renderRun(folder)).toBe(join(folder, 'index.html'));
 });
 
-test('a folder without a verdict is an error with a hint', async () => {
+test('a directory without a verdict is an error with a hint', async () => {
   await using run = await samples.writeRun(samples.pass());
   const folder = run.path;
   await rm(join(folder, 'result.json'));

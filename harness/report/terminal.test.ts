@@ -63,7 +63,7 @@ test.each([
     'The response came from n1, 1.34 s after its restart, before all restarted nodes were ready (kill n1 n2).',
   ],
   [['n2'], 11, 'The response came from n1, 2.34 s into kill n2.'],
-])('the answer of a node that was killed counts from its restart: %s', (nodes, restart, sentence) => {
+])('the response of a node that was killed counts from its restart: %s', (nodes, restart, sentence) => {
   const run = samples.staleRead();
   const faults = [{ name: 'kill', what: nodes.join(' '), nodes, from: 10, restart, to: 20 }];
   const result = { ...run.result, counterexample: { ...run.result.counterexample!, faults } };

@@ -106,7 +106,7 @@ test('no order is assumed between stdout and stderr', async () => {
   expect(reason).toContain('the order between stdout and stderr is unknown');
 });
 
-test('a correct node is not accused, wherever kills cut off its output', async () => {
+test('a correct node causes no false positive, wherever kills cut off its output', async () => {
   const incarnations = fc.array(fc.tuple(fc.nat(30), fc.nat(60)), { maxLength: 6 });
   await fc.assert(
     fc.asyncProperty(incarnations, fc.boolean(), async (drawn, isJson) => {

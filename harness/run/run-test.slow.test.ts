@@ -77,7 +77,7 @@ const tests = fc.constantFrom<readonly [string, TestOptions]>(
 );
 
 test(
-  'a test has the same result in memory, in a folder and by `labrys check`',
+  'a test has the same result in memory, in a directory and by `labrys check`',
   { timeout: 600_000 },
   async () => {
     const verdicts = new Set<string>();
@@ -107,7 +107,7 @@ test(
   },
 );
 
-test.each([1, 2, 3])('correct gossip is not accused if its final reads fail (seed %i)', async (seed) => {
+test.each([1, 2, 3])('correct gossip causes no false positive if its final reads fail (seed %i)', async (seed) => {
   const options = { runtime: 'sim', nemesis: 'partition', time: 10_000, rate: 40, seed } as const;
   const { verdict } = await sameEverywhere(async () =>
     withFailingFinalReads(await prepare('gossip', options)),

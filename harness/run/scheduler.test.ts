@@ -7,7 +7,7 @@ import { processorQuota, Scheduler, usableProcessors } from './scheduler.ts';
 
 const tick = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
-test('jobs begin in their order, and as soon as the processors that they need are free', async () => {
+test('jobs begin in their order, and as soon as the CPU cores that they need are free', async () => {
   const jobs = fc.array(fc.record({ size: fc.integer({ min: 1, max: 6 }), ticks: fc.nat(4) }));
   await fc.assert(
     fc.asyncProperty(jobs, fc.integer({ min: 1, max: 4 }), async (all, processors) => {
@@ -47,7 +47,7 @@ test('jobs that are known only when another one has ended are run, too', async (
   expect(ended).toEqual([1, 2, 3]);
 });
 
-test('no helper gets a processor that is taken, or that a job is waiting for', async () => {
+test('no helper gets a CPU core that is taken, or that a job is waiting for', async () => {
   const scheduler = new Scheduler(2);
   const first = await scheduler.reserve(1);
   const large = scheduler.reserve(2);
@@ -57,12 +57,12 @@ test('no helper gets a processor that is taken, or that a job is waiting for', a
   expect(scheduler.helper()).toBeUndefined();
 });
 
-test('each processor needs a gigabyte of free memory, except for the first', () => {
+test('each CPU core needs a gigabyte of free memory, except for the first', () => {
   const gigabytes = [0.2, 2.5, 64];
   expect(gigabytes.map((free) => usableProcessors(8, free * 2 ** 30))).toEqual([1, 2, 8]);
 });
 
-test('the quota of a control group limits the processors, unless it is -1 or absent', () => {
+test('the quota of a control group limits the number of CPU cores, unless it is -1 or absent', () => {
   using folder = mkdtempDisposableSync(join(tmpdir(), 'labrys-test-'));
   const quotas = [processorQuota(folder.path)];
   writeFileSync(join(folder.path, 'cpu.cfs_period_us'), '100000\n');

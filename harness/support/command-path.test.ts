@@ -8,7 +8,7 @@ import { missingCommand } from './missing-command.ts';
 const folder = mkdtempSync(join(tmpdir(), 'labrys-path-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-test('the first folder that has it executable wins, as in a shell', () => {
+test('the first directory that has it executable wins, as in a shell', () => {
   for (const name of ['a', 'b', 'c']) mkdirSync(join(folder, name));
   mkdirSync(join(folder, 'a/tool'));
   for (const name of ['b', 'c']) writeFileSync(join(folder, name, 'tool'), '');

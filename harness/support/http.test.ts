@@ -178,7 +178,7 @@ test.each([
   expect(sockets.size).toBe(2);
 });
 
-test('a request is not applied if the handshake of TLS gets no answer', async () => {
+test('a request is not applied if the handshake of TLS gets no response', async () => {
   const request = await rawServer(() => {}, true);
   await expect(request()).rejects.toBeInstanceOf(NotApplied);
 });

@@ -54,7 +54,7 @@ test('results and errors are those of running the tasks one after another, whate
   );
 });
 
-test('a helper that never answers holds nothing up, and one that does takes a share of the tasks', async () => {
+test('a helper that never responds holds nothing up, and one that does takes a share of the tasks', async () => {
   const run = (): Promise<string> => new Promise((resolve) => setImmediate(resolve, 'here'));
   const helpers: TaskRunner<string>[] = [() => new Promise(() => {}), () => run().then(() => 'there')];
   const places = await Array.fromAsync(

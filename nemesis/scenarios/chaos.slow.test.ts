@@ -31,7 +31,7 @@ test.each<[string, TestOptions, string]>([
   ['ticket-lock', {}, 'kill pause links hang late clock'],
   ['primary-backup', { options: { reads: 'lease' } }, 'kill pause links hang late'],
   ['three-phase-commit', {}, 'kill'],
-])('%s with %j gets the steps that it tolerates, and is not accused', async (system, options, expected) => {
+])('%s with %j gets the steps that it tolerates, and causes no false positive', async (system, options, expected) => {
   const all = await runs(system, options);
   const steps = all.flatMap((run) => run.steps);
   const seen = Object.entries(KINDS).filter(([, pattern]) => steps.some(({ what }) => pattern.test(what)));

@@ -96,7 +96,7 @@ describe('a wrong command line is reported with a message and an exit code', () 
   );
 });
 
-test('unlisted machines are refused, and faults on listed ones unless --yes is given', async () => {
+test('unlisted machines are rejected, and faults on listed ones unless --yes is given', async () => {
   using folder = scratch();
   const config = join(folder.path, 'labrys.config.mjs');
   // These addresses are unused, so any attempt to connect would time out.
@@ -115,7 +115,7 @@ test('unlisted machines are refused, and faults on listed ones unless --yes is g
   expect([unlisted.code, refused.code, wrong.code]).toEqual([64, 64, 64]);
 });
 
-test('with an engine that accepts connections but never answers, the test fails within seconds', async () => {
+test('with an engine that accepts connections but never responds, the test fails within seconds', async () => {
   using folder = scratch();
   const socket = join(folder.path, 'engine.sock');
   const clients: Socket[] = [];

@@ -67,7 +67,7 @@ test(
   },
 );
 
-test('without its bug, a template passes a swarm and a night', { timeout: 600_000 }, async () => {
+test('without its bug, a template passes a swarm and a nightly run', { timeout: 600_000 }, async () => {
   using folder = scratch();
   const results = ['--results', join(folder.path, 'results')];
   const lines: string[] = [];

@@ -33,7 +33,7 @@ describe.skipIf(noNamespaces !== undefined || missing !== '')(
       expect({ code, stdout }).toMatchObject({ code: 0 });
     });
 
-    test('a client program and a worker in other languages show the life of a job that starts early', async () => {
+    test('a client program and a worker in other languages show the lifecycle of a job that starts early', async () => {
       const { code, stdout, page } = await run(
         'examples/job-queue/system.ts -w jobs --client examples/job-queue/client.py --with delay=2000 --with fail=0 --rate 10 --time 3s',
       );

@@ -164,7 +164,7 @@ const KILLS = Number(process.env['LABRYS_TEST_KILLS'] ?? 3);
 
 const setUp = (path: string): void => writeFileSync(join(path, 'lonely.mjs'), LONELY);
 
-describe('a night never loses a violation', () => {
+describe('a nightly run never loses a violation', () => {
   test('killed at any moment: the next one reports what it has found', async () => {
     using folder = scratch();
     const { path } = folder;
@@ -274,7 +274,7 @@ describe('a night never loses a violation', () => {
     return run;
   }
 
-  test('the next night judges a run that had announced a violation', async () => {
+  test('the next nightly run judges a run that had announced a violation', async () => {
     using folder = scratch();
     const run = await interruptedRun(folder.path);
     const { code } = await start(['nightly', correct, ...options(folder.path)]).finished;
@@ -291,7 +291,7 @@ describe('a night never loses a violation', () => {
     expect(existsSync(trace)).toBe(false);
   });
 
-  test('a test that hangs while it loads its system ends when its night is killed', async () => {
+  test('a test that hangs while it loads its system ends when its nightly run is killed', async () => {
     using folder = scratch();
     const [system, loading] = [join(folder.path, 'hangs.mjs'), join(folder.path, 'loading')];
     writeFileSync(
@@ -321,7 +321,7 @@ describe('a night never loses a violation', () => {
     expect([code, violations(path)], stderr).toEqual([1, all([101])]);
   }, 300_000);
 
-  test('two at once in one folder: each has its own exit code, and the page and junit.xml have both', async () => {
+  test('two at once in one directory: each has its own exit code, and the page and junit.xml have both', async () => {
     using folder = scratch();
     const { path } = folder;
     setUp(path);

@@ -11,7 +11,7 @@ const correct = 'raft --runtime sim --time 4s --rate 100';
 /** The leader is killed repeatedly, so a short run is enough to find the bug. */
 const withBug = `${correct} --bug ack-before-commit --nemesis 'kill:leader' --time 20s`;
 
-test('a night runs all tests, expects seeded bugs to be found, and removes passing runs as requested', async () => {
+test('a nightly run executes all tests, expects seeded bugs to be found, and removes passing runs as requested', async () => {
   using folder = scratch();
   const summary = join(folder.path, 'summary.md');
   const results = join(folder.path, 'results');
@@ -31,7 +31,7 @@ test('a night runs all tests, expects seeded bugs to be found, and removes passi
   expect(existsSync(join(results, 'index.html'))).toBe(true);
 }, 120_000);
 
-test('a test that dies, and a wrong command line, do not stop the night', async () => {
+test('a test that dies, and a wrong command line, do not stop the nightly run', async () => {
   using folder = scratch();
   const system = join(folder.path, 'system.ts');
   const example = join(import.meta.dirname, '../../examples/toykv/system.ts');
@@ -47,7 +47,7 @@ test('a test that dies, and a wrong command line, do not stop the night', async 
   expect(xml).toContain(`name="${correct}"`);
 }, 120_000);
 
-test('a night without tests, or with an invalid one, is refused', async () => {
+test('a nightly run without tests, or with an invalid one, is rejected', async () => {
   using folder = scratch();
   const none = await start(['nightly', '--results', folder.path]).finished;
   expect([none.code, none.stderr]).toEqual([
@@ -75,7 +75,7 @@ async function nightWith(results: string, ...words: readonly string[]) {
   return { code, stderr, folders, runs: (JSON.parse(stdout) as { runs: Run[] }).runs };
 }
 
-test('with a budget, many seeds are simulated, and only the last pass leaves a folder', async () => {
+test('with a budget, many seeds are simulated, and only the last pass leaves a directory', async () => {
   using folder = scratch();
   const line = 'raft --runtime sim --nemesis kill:leader --time 6s --rate 100 --seed 100';
   const { code, stderr, runs, folders } = await nightWith(folder.path, line, '--budget', '20s');
@@ -102,7 +102,7 @@ test('--stop-on-violation ends a search, and the violation appears again alone',
   expect(runs[0]?.searched.violations).toBeGreaterThan(0);
 }, 120_000);
 
-test('when the budget ends, what hangs is killed, and the night reports exactly what it has judged', async () => {
+test('when the budget ends, what hangs is killed, and the nightly run reports exactly what it has judged', async () => {
   using folder = scratch();
   /**
    * Runs `labrys nightly` on a system whose file hangs when it is imported. If `loads` is 1, the first import succeeds

@@ -5,7 +5,7 @@ import type { Result } from '../../harness/record/result.ts';
 import { labrys, noNamespaces, scratch, unless } from './labrys.ts';
 
 describe.skipIf(noNamespaces)(unless(noNamespaces, 'on real nodes'), () => {
-  test('a run can be checked again from its folder, with the same verdict', async () => {
+  test('a run can be checked again from its directory, with the same verdict', async () => {
     using results = scratch();
     const first = await labrys(
       'test',

@@ -109,7 +109,7 @@ test.each(included.filter((fault) => !simulatedSystemFor(fault)))(
   },
 );
 
-test('a swarm draws the same faults if all of them have other names', () => {
+test('a swarm chooses the same faults if all of them have other names', () => {
   const renamed = included.map((fault, i) => ({ ...fault, name: `fault-${included.length - i}` }));
   for (const target of ['kit', 'programs', 'real'] as const)
     for (let seed = 0; seed < 500; seed++) {
@@ -119,7 +119,7 @@ test('a swarm draws the same faults if all of them have other names', () => {
     }
 });
 
-test('a swarm draws the files that --nemesis adds about as often as their originals, and the command that repeats a test names them', async () => {
+test('a swarm chooses the files that --nemesis adds about as often as their originals, and the command that repeats a test names them', async () => {
   for (const name of ['kill', 'shifting-majorities']) {
     const copy = renamedCopy(name);
     const tests = divideSwarm({ runtime: 'sim', nemesis: `swarm,${copy}`, seed: 1, time: 200 * 15_000 });

@@ -87,7 +87,7 @@ const guestsOf = (harness?: number): number[] =>
   });
 
 describe.skipIf(missing)(unless(missing, 'the runtime vm'), { timeout: 900_000 }, () => {
-  test('gives the same history and logs for a seed, from another folder and with an image that is built again', async () => {
+  test('gives the same history and logs for a seed, from another directory and with an image that is built again', async () => {
     const words = [
       'test',
       ...ETCD,

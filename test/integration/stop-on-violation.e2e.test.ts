@@ -50,7 +50,7 @@ test.skipIf(noNamespaces)(
   },
 );
 
-test('a workload that can only be checked at the end is refused before the test starts', async () => {
+test('a workload that can only be checked at the end is rejected before the test starts', async () => {
   const { code, stderr } = await labrys(
     'test',
     'raft',

@@ -119,7 +119,7 @@ const files = [
 ];
 
 test.each(Object.entries(kinds))(
-  '%s in the place of a run’s file neither hangs nor costs other runs',
+  '%s in place of a run’s file neither hangs nor costs other runs',
   async (_, create) => {
     using results = scratch();
     const run = shortRun(sampleRuns.pass());
@@ -154,7 +154,7 @@ test.each(Object.entries(kinds))(
   },
 );
 
-test('pipes and links in the place of the files of a results folder are named, and never written to', async () => {
+test('pipes and links in place of the files of a results directory are named, and never written to', async () => {
   using results = scratch();
   write(results.path, 'run', shortRun(sampleRuns.pass()));
   const precious = join(results.path, 'precious');

@@ -122,7 +122,7 @@ describe.skipIf(noScript)(unless(noScript, 'on a terminal'), () => {
     expect(code).toBe(130);
   });
 
-  test('Ctrl-C between two runs of a night is not reported as a bug, and leaves no ^C in the output', async () => {
+  test('Ctrl-C between two runs of a nightly run is not reported as a bug, and leaves no ^C in the output', async () => {
     using results = scratch();
     const runs = ['raft --runtime sim --time 1s', 'raft --runtime sim --time 60s'] as const;
     const { code, lines } = await runInTerminal(['nightly', ...runs, '--results', results.path], {

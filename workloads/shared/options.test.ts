@@ -32,7 +32,7 @@ const texts = fc.oneof(
   fc.string(),
 );
 
-test('any value of any option is either refused with a usage error, or generates operations', () => {
+test('any value of any option is either rejected with a usage error, or generates operations', () => {
   const outcomes = { refused: 0, accepted: 0 };
   const pairs = workloads.flatMap((workload) =>
     Object.keys(workload.defaults).map((option) => ({ workload, option })),

@@ -144,7 +144,7 @@ test('a write of nothing is called a delete', async () => {
   expect(chain[1].text).toBe('Then session 0 deleted x.');
 });
 
-test('a write without an answer is shown with that', async () => {
+test('a write without a response is described as such', async () => {
   const { chain = [] } = await anomalyOf(`
     A |─ x: write 1 ─?
     B                  |─ x: read → 1 ─| |─ x: read → ∅ ─|`);
@@ -169,7 +169,7 @@ test.each([
     'A deleted value came back: session 0 found nothing in x when it had written 1 to x, and then read 1 from x.',
   ],
   ['A |─ x: read → 7 ─|', 'Session 0 (operation 0) read 7 from x, which no operation wrote.'],
-])('lists, refusals and unwritten values are told in their own words: %s', async (picture, sentence) => {
+])('lists, rejected updates and unwritten values each have their own wording: %s', async (picture, sentence) => {
   const { summary, explanation } = await anomalyOf(picture);
   expect(summary ?? explanation).toBe(sentence);
 });

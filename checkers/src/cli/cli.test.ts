@@ -100,7 +100,7 @@ test('no initial value is reported if data was lost', async () => {
   }
 });
 
-test('an answer that has the form of nothing written is rejected, also if the model is named', async () => {
+test('a response that resembles no written value is rejected, even if the model is named', async () => {
   const event = (process: number, type: string, f: string, value: string): string =>
     `{:process ${process} :type :${type} :f :${f} :value ${value}}\n`;
   const history = (write: string, written: string, read: string, answer: string, input = 'nil'): string =>

@@ -35,7 +35,7 @@ test('the operations of all clients in a report of etcd’s robustness tests are
   expect(await check(folder)).toBe('1 …/TestRobustnessExploratory: violation');
 });
 
-test('the history in a folder of Jepsen is found, and a binary file leads to it', async () => {
+test('the history in a Jepsen test directory is found, and a binary file leads to it', async () => {
   const folder = join(store, 'register', '20261222T000000');
   mkdirSync(folder, { recursive: true });
   symlinkSync(folder, join(store, 'latest'));

@@ -75,7 +75,7 @@ test('a second invocation by a process with a pending operation is rejected', ()
   ).toThrow('event 1: process 3 invokes read before its previous operation has completed');
 });
 
-test('an answer after an info completes the operation, at the time when it came', () => {
+test('a response after an info completes the operation, at the time when it came', () => {
   const common = { process: 3, f: 'write' } as const;
   const late = [
     { ...common, index: 0, time: 0, type: 'invoke', value: 7 },
@@ -159,7 +159,7 @@ test('columns hold any processes, times and numbers of names, and lose nothing',
   losesNothing(fc.sample(rows, 1)[0], 2 ** 15 + 2);
 });
 
-test('a history that does not fit into memory is refused before it is read', () => {
+test('a history that does not fit into memory is rejected before it is read', () => {
   const builder = new TableBuilder();
   builder.expect(1e6);
   expect(() => builder.expect(1e12)).toThrow(HistoryTooLong);

@@ -226,7 +226,7 @@ const wrongHints = fc.record(
 );
 
 test.each(objects.map(([model, choices]) => [model.name, model, choices] as const))(
-  'no wrong hint on a %s hides a violation, or accuses a correct history',
+  'no wrong hint on a %s hides a violation, or causes a false positive',
   (_, { name, initial, step }, choices) => {
     fc.assert(
       fc.property(

@@ -102,7 +102,7 @@ const releasedByAnother: Actions = {
   continuesAfterInfo: true,
 };
 
-test.each(locks)('the checker agrees with brute force on a %s, with crashes and refusals', (name, model) => {
+test.each(locks)('the checker agrees with brute force on a %s, with crashes and rejections', (name, model) => {
   const found = { true: 0, false: 0 };
   fc.assert(
     fc.property(actions, (random) => {
@@ -179,7 +179,7 @@ function judge(history: History, model: Lock): Verdict {
   return linearizable(model, { proof: true }).check(history, unlimited()) as Verdict;
 }
 
-test('the counterexample of a refused acquire contains the operations that could have held the lock', () => {
+test('the counterexample of a rejected acquire contains the operations that could have held the lock', () => {
   const common = { time: 0, f: 'acquire' } as const;
   const { history } = tabulate([
     { ...common, index: 0, process: 0, type: 'invoke' },

@@ -203,7 +203,7 @@ describe.each(own)('%s without hints', (_, model, choices) => {
     });
   });
 
-  test('the states are exactly the possible ones, and none is left after the impossible answer', () => {
+  test('the states are exactly the possible ones, and none is left after the impossible response', () => {
     forViolations(model, choices, ({ canBe = [], since = NaN, impossible }, ops) => {
       expect(canBe.at(-1)).toEqual({ operation: impossible, edge: 'return', states: [], count: 0 });
       expect(canBe.at(-2)?.count).toBeGreaterThan(0);
@@ -247,7 +247,7 @@ describe.each([...own, ...builtIn])('a violation of %s', (_, model, choices) => 
   });
 });
 
-test('a counterexample begins early enough to show what made the answer impossible, and omits the rest', () => {
+test('a counterexample begins early enough to show what made the response impossible, and omits the rest', () => {
   const history = historyFromPicture(`
     A |reserve 1 → true| |reserve 2 → true|                                      |reserve 2 → true|
     B                                       |reserve 3 → true| |cancel 1 → true|`);
@@ -261,7 +261,7 @@ test('a counterexample begins early enough to show what made the answer impossib
   });
 });
 
-test('with several next states, the changes are those of one choice that explains the later answers', () => {
+test('with several next states, the changes are those of one choice that explains the later responses', () => {
   const history = historyFromPicture('A |put 1| |put 2| |put 3| |has 1 → false| |has 2 → false|');
   expect(check(cache, history).anomalies[0]).toMatchObject({
     explanation: expect.stringMatching(/has 1 → false had completed \d+ ms earlier\.$/),

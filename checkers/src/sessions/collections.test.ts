@@ -248,7 +248,7 @@ function asCounter(ofSets: readonly Action[]): Action[] {
 describe.for(['set', 'set with removals', 'counter', 'counter with decreases'] as const)(
   'a replicated %s',
   (kind) => {
-    test('is never accused under the guarantees that it keeps', () => {
+    test('causes no false positive under the guarantees that it provides', () => {
       fc.assert(
         fc.property(fc.nat(), fc.subarray([...SESSION_GUARANTEES], { minLength: 1 }), (seed, guarantees) => {
           const history = historyOf(replicated(kind, guarantees, seed, 40));

@@ -185,7 +185,7 @@ test('a thin-air read violates every guarantee', () => {
 });
 
 describe('the store of Terry et al.', () => {
-  test('is never accused under the guarantees that it keeps, alone or together', () => {
+  test('causes no false positive under the guarantees that it provides, alone or together', () => {
     fc.assert(
       fc.property(
         fc.nat(),

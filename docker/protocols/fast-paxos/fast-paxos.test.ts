@@ -25,7 +25,7 @@ test('fast quorums are the smallest with which recovery is unambiguous', () => {
   }
 });
 
-test('recovery finds each value that a fast quorum may have chosen, whoever answers', () => {
+test('recovery finds each value that a fast quorum may have chosen, whoever responds', () => {
   const votes = fc
     .integer({ min: 1, max: 6 })
     .chain((n) => fc.array(fc.constantFrom(1, 1, 2, null), { minLength: n, maxLength: n }));

@@ -6,7 +6,7 @@ import { leaseRules } from './rules.ts';
 test.each([
   ['grants nothing for a whole lease after its restart', { lease: '5000', drift: '3' }, 802_151],
   ['grants nothing for longer than other systems need', { lease: '20000', drift: '1' }, 1],
-])('a lock service is not accused if it %s', async (_, options, seed) => {
+])('a lock service causes no false positive if it %s', async (_, options, seed) => {
   const trial = {
     workload: 'lock',
     nemesis: 'kill:all',

@@ -72,7 +72,7 @@ test('under the usual faults, the nodes report vote-before-sync', async () => {
   expect((await simulatedTrial('raft', usual, 1, 'vote-before-sync')).violations).toContain('broken rule');
 });
 
-test('a server that was added again, and so forgot its term, is not accused when it wins an earlier one', async () => {
+test('a server that was added again, and so forgot its term, causes no false positive when it wins an earlier one', async () => {
   const trial = {
     workload: 'register',
     nemesis: 'membership,kill,partition,pause',

@@ -80,7 +80,7 @@ test('an invariant that must always hold can end a run early', async () => {
   expect(result.metrics.seconds).toBeLessThan(30);
 });
 
-test('an application that refuses all actions in the end is not accused of failing to recover', async () => {
+test('an application that rejects all actions at the end is not reported as failing to recover', async () => {
   const { result } = await simulate({ workload: 'sold-out', nemesis: 'pause:one', nemesisInterval: 1000 });
   expect(result.metrics.faults).toBeGreaterThan(1);
   expect(result.verdict, result.sentence).toBe('pass');

@@ -64,6 +64,6 @@ test.for<[object, string]>([
   [{ actions: { order }, invariants: { x: { eventually: order, within: '10' } } }, 'a duration with a unit'],
   [{ actions: { order }, invariants: { x: { always: order, perKey: true } } }, 'unknown member `perKey`'],
   [{ actions: { order }, invariants: { order: { always: order } } }, 'both an action and an invariant'],
-])('a malformed definition is refused: %#', ([definition, message]) => {
+])('a malformed definition is rejected: %#', ([definition, message]) => {
   expect(() => application(definition as Application)).toThrow(message);
 });

@@ -12,7 +12,7 @@ test('only the calls of idempotent actions are sent twice', () => {
   expect(repeated.filter((call) => !call.includes('order'))).toEqual([]);
 });
 
-test('an idempotent call without an answer is sent again, but only once', () => {
+test('an idempotent call without a response is sent again, but only once', () => {
   const traffic = new Traffic(['order', 'deposit'], [], 1, ['order']);
   const afterTimeoutOf = (f: string) => {
     traffic.observe({ process: 0, type: 'info', f, key: 'lost' });

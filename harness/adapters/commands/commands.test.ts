@@ -66,7 +66,7 @@ test('a command that hangs is killed with its children', { timeout: 60_000 }, as
   });
 });
 
-test('a folder whose programs cannot be run is refused with the reason', () => {
+test('a directory whose programs cannot be run is rejected with the reason', () => {
   const folder = mkdtempSync(join(tmpdir(), 'commands-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   expect(() => commandsIn(join(folder, 'missing'))).toThrow('no such directory');

@@ -54,7 +54,7 @@ test('a program that exits is reported, and is not started again to be blamed fo
   });
 });
 
-test('a fault that would become an argument of the program is refused', async () => {
+test('a fault that would become an argument of the program is rejected', async () => {
   const words = ['maelstrom', 'test', '--bin', 'harness/cli/templates/maelstrom/broadcast.mjs'];
   for (const option of ['–-nemesis', '-nemesis', 'nemesis'])
     expect(await labrysInProcess(...words, option, 'partition')).toMatchObject({

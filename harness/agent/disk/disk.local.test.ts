@@ -50,7 +50,7 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
     await resources.disposeAsync();
   });
 
-  test('the disposal of a helper waits for its end, so that its folders can be removed', async () => {
+  test('the disposal of a helper waits for its end, so that its directories can be removed', async () => {
     await using machine = await thisMachine(() => {});
     const file = join(scratch, 'unmounted');
     const helper = await machine.startHelper('sh', ['/bin/sh', '-c', 'cat; sleep 0.2; touch "$0"', file]);
@@ -90,7 +90,7 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
     );
   });
 
-  test('syncing a folder makes its names durable, together with all earlier changes', async () => {
+  test('syncing a directory makes its names durable, together with all earlier changes', async () => {
     const logFiles = (): string[] => paths(mountpoint).filter((path) => /^(d\/)?log/.test(path));
     await labfs.agent.request('crash', 0, 0);
     writeFileSync(join(mountpoint, 'log.1'), 'one');
@@ -369,7 +369,7 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
     expect(await disk.faultHits('sync')).toBe(0);
   });
 
-  test('refuses invalid requests, and continues', async () => {
+  test('rejects invalid requests, and continues', async () => {
     await expect(labfs.agent.request('crash', 'all', 0)).rejects.toThrow(
       'invalid fractions to keep: all of pages',
     );

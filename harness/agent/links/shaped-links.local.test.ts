@@ -205,7 +205,7 @@ describe.skipIf(unless !== '')(`shaped links${unless}`, () => {
     expect((await packetCount()) - before).toBe(20);
   });
 
-  test('the shaper refuses invalid requests, and continues', async () => {
+  test('the shaper rejects invalid requests, and continues', async () => {
     await shape({ delayMs: 1 });
     const { agent } = shapers.at(-1) as AgentProcess;
     await expect(agent.request('dance')).rejects.toThrow('unknown command dance');

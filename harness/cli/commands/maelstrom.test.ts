@@ -58,7 +58,7 @@ test.each([
   ['--concurrency n2', '--concurrency'],
   ['--nodes n1,c1', 'a node cannot be called "c1"'],
   ['--nodes ../n1', 'a node cannot be called "../n1"'],
-])('maelstrom test %s is refused', async (line, message) => {
+])('maelstrom test %s is rejected', async (line, message) => {
   await expect(planOf(line)).rejects.toThrow(message);
 });
 

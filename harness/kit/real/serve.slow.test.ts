@@ -55,7 +55,7 @@ describe.skipIf(!linux)('a node as a process (on Linux, where all of 127.0.0.0/8
     ]);
   });
 
-  test('returns 409 and the leader if an operation was not applied, also when a peer refused it', async () => {
+  test('returns 409 and the leader if an operation was not applied, also when a peer rejected it', async () => {
     expect(await nodes.ask('n1', 'refuse', 'n2')).toEqual({
       code: 409,
       error: 'refused by the peer',
@@ -120,7 +120,7 @@ describe.skipIf(!linux)('a node as a process (on Linux, where all of 127.0.0.0/8
     ['a body that is too long', 'append', `{"key":"x","value":"${'x'.repeat(2 << 20)}"}`, 413],
     ['an inherited property as the operation', 'constructor', '{"key":"x"}', 404],
     ['a malformed path', '%E0%A4%A', '{"key":"x"}', 404],
-  ])('refuses a client that sends %s', async (_, f, body, code) => {
+  ])('rejects a client that sends %s', async (_, f, body, code) => {
     const url = `http://${nodes.address('n1', 'client')}/${f}`;
     const response = await fetch(url, { method: 'POST', body });
     expect(response.status).toBe(code);

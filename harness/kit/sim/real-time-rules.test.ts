@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { RealTimeRules } from './real-time-rules.ts';
 
-test('no answer comes from an earlier state than one that was given before the operation began', () => {
+test('no response comes from an earlier state than one that was given before the operation began', () => {
   const rules = new RealTimeRules();
   const concurrent = rules.serves();
   expect(rules.serves()(7)).toBeUndefined();

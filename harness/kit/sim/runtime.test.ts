@@ -254,7 +254,7 @@ test('a request that is being handled when the node is killed fails with “died
   });
 });
 
-test('a paused node answers when it is resumed, and its timers are late', async () => {
+test('a paused node responds when it is resumed, and its timers are late', async () => {
   await withCluster(async (_, [n1], time) => {
     const waited = ask(n1, 'sleep', 100).then(() => time.now() / 1e6);
     await time.sleep(10);
@@ -414,7 +414,7 @@ test('a call overtakes a late reply of the same node, because they use different
   });
 });
 
-test('node logs are written to the run’s folder, with the stack traces of errors', async () => {
+test('node logs are written to the run’s directory, with the stack traces of errors', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'labrys-sim-'));
   try {
     await withCluster((_, [n1]) => outcome(ask(n1, 'fail')), { folder });
@@ -477,7 +477,7 @@ test('the monotonic clock begins at 0 in each process, as on real nodes', async 
   );
 });
 
-test('reactions have kinds without keys', async () => {
+test('node activities have kinds without keys', async () => {
   await withCluster(
     async (cluster, [n1]) => {
       const events = new Set<string>();

@@ -67,13 +67,13 @@ test.each<readonly [letters: string, change: Change | undefined]>([
   ['pp.', { kind: 'not run' }],
   ['p..', undefined],
   ['vvpppp', undefined],
-])('after the nights %s the change is %o', (letters, change) => {
+])('after the nightly runs %s the change is %o', (letters, change) => {
   const lines = [...nights(letters, { test: 'mine' }), ...others(letters.length)];
   const { tests } = campaignOf(lines.toSorted((a, b) => (a.night < b.night ? -1 : 1)));
   expect(tests.find(({ test: name }) => name === 'mine')?.change).toEqual(change);
 });
 
-test('nights follow each other in the order of their lines, also if the clock was a year ahead', () => {
+test('nightly runs follow each other in the order of their lines, also if the clock was a year ahead', () => {
   const [before, tonight] = nights('vp') as [TrendLine, TrendLine];
   const { nights: order, tests } = campaignOf([
     { ...before, night: '2027-10-01T02-00-00' },
@@ -88,11 +88,11 @@ test.each<readonly [letters: string, change: Change | undefined]>([
   ['vp', { kind: 'missed' }],
   ['vu', { kind: 'missed' }],
   ['vc', { kind: 'could-not-run' }],
-])('with a seeded bug, after the nights %s the change is %o', (letters, change) => {
+])('with a seeded bug, after the nightly runs %s the change is %o', (letters, change) => {
   expect(campaignOf(nights(letters, { bug: 'stale-read' })).tests[0]?.change).toEqual(change);
 });
 
-test('one violation among several seeds decides the night, and finds a seeded bug', () => {
+test('one violation among several seeds decides the nightly run, and finds a seeded bug', () => {
   const seeds = (bug?: string) =>
     ['p', 'v', 'p'].flatMap((letter, i) =>
       nights(letter, { run: `${day(1)}T0${i}`, ...(bug !== undefined && { bug }) }),
@@ -125,7 +125,7 @@ test('the headline is about the most urgent change', () => {
   expect(headline()).toBe('No runs yet');
 });
 
-test('the summary counts tests that the last night has not run, because a shard was killed', () => {
+test('the summary counts tests that the last nightly run has not run, because a shard was killed', () => {
   const tests = ['ran', 'lost', 'lost too'].map((name) => ({ test: name, shard: 1 }));
   const campaign = campaignOf(nights('p', { test: 'ran' }), {
     format: 'labrys/night@1',
@@ -136,7 +136,7 @@ test('the summary counts tests that the last night has not run, because a shard 
   expect(render(nightSummary(campaign))).toMatch(/did not run<\/dt>\s*<dd class="warn">2</);
 });
 
-test('the results of the night before do not count if no test of the last night has ended', () => {
+test('the results of the previous nightly run do not count if no test of the last nightly run has ended', () => {
   const plan = {
     format: 'labrys/night@1',
     night: day(2),
@@ -147,7 +147,7 @@ test('the results of the night before do not count if no test of the last night 
   expect([ranLast(campaign), campaign.missing, headlineOf(campaign).tone]).toEqual([[], ['a'], 'warn']);
 });
 
-test('a test case of a night has the same name with every seed, and the version of the tested system', async () => {
+test('a test case of a nightly run has the same name with every seed, and the version of the tested system', async () => {
   const [line] = nights('p', { version: '7.0.15' }) as [TrendLine];
   const plan = {
     format: 'labrys/night@1',

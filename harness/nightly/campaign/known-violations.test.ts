@@ -71,7 +71,7 @@ test.each<readonly [nights: string, change: Change['kind'] | undefined, state: K
   ['l b l b', 'still', 'shown'],
   ['l pPPL', 'known', 'shown'],
   [Array(21).fill('l').join(' '), 'new', 'expired'],
-])('after the nights %s, the change is %s and the known violation is %s', (nights, change, state) => {
+])('after the nightly runs %s, the change is %s and the known violation is %s', (nights, change, state) => {
   const { tests, known } = campaign(nights);
   expect([tests[0]?.change?.kind, known[0]?.state]).toEqual([change, state]);
 });

@@ -84,7 +84,7 @@ test.each([
   // Two tests showed the violation. The second test is no longer run, so the violation counts as fixed once the first
   // test has passed often enough.
   [["A1 A1'", 'p1 p10-19'], 'A fixed 1-10'],
-])('after the nights %j: %s', (nights, expected) => {
+])('after the nightly runs %j: %s', (nights, expected) => {
   expect(kinds(linesOf(nights))).toBe(expected);
 });
 
@@ -97,7 +97,7 @@ test.each([
   [['A1', 'p1 p10-19', 'A2'], /^1 recurring violation/],
   [['A1', 'p1 p10-19', "A2 B2'"], /^1 new violation, 1 recurring violation$/],
   [['A1', 'A2 B3'], /^1 new violation/],
-])('after the nights %j the headline is %s', (nights, headline) => {
+])('after the nightly runs %j the headline is %s', (nights, headline) => {
   expect(headlineOf(campaignOf(linesOf(nights))).text).toMatch(headline);
 });
 
@@ -105,7 +105,7 @@ test('the run with the new signature is shown, not an earlier one with an old si
   expect(campaignOf(linesOf(['A1', 'A2 B3'])).tests[0]?.nights[1]?.worst.signatures).toEqual(['B']);
 });
 
-test('the run that was shrunk is shown, not one that a killed night has left', () => {
+test('the run that was shrunk is shown, not one that a killed nightly run has left', () => {
   const [left, own] = linesOf(['A1 A2']) as [TrendLine, TrendLine];
   const { tests, states } = campaignOf([left, { ...own, shrunk: { size: '', sentence: '', reproduce: '' } }]);
   expect([tests[0]?.nights[0]?.worst.seed, states[0]?.line.seed]).toEqual([2, 2]);
@@ -119,7 +119,7 @@ test('a violation that its repetitions did not show needs more passes, and a see
 
 const absenceIn = (lines: readonly TrendLine[]) => campaignOf(lines).tests[0]?.absence;
 
-test('earlier nights with the same code count towards what it took to find a violation', () => {
+test('earlier nightly runs with the same code count towards what it took to find a violation', () => {
   const lines = linesOf(['p1-3', 'p4-6', 'A7', 'p7 p8']);
   expect(absenceIn(lines)).toMatchObject({ toFind: 1, fresh: 1, needed: 10 });
   const unchanged = lines.map((line) => ({ ...line, commit: 'aaaaaaa' }));
@@ -172,7 +172,7 @@ test.each([
   // Any of these commits may have introduced the violation B.
   [['p1', 'A2', 'AB3'], '0000000..2222222'],
   [['A1', 'A2'], undefined],
-])('after the nights %j the commits in question are %s', (nights, range) => {
+])('after the nightly runs %j the commits in question are %s', (nights, range) => {
   const lines = linesOf(nights);
   const regression = regressionOf(lines, lines.at(-1) as TrendLine);
   expect(regression && rangeOf(regression)).toBe(range);
@@ -188,7 +188,7 @@ test('only hashes from the trend become arguments of git', () => {
   ]);
 });
 
-test('the seed of a line is the one that the night gave, from which a simulated swarm derives that of the run', () => {
+test('the seed of a line is the one that the nightly run gave, from which a simulated swarm derives that of the run', () => {
   const { plan, result } = samples.pass();
   const night = { name: '2026-10-01T00-00-00', test: base.test, seed: 7 };
   expect(trendLine({ ...plan, seed: 15, night }, result).seed).toBe(7);

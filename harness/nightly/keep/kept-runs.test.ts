@@ -72,14 +72,14 @@ test('evidence stays beyond the limit in bytes, and that is said', async () => {
   expect(folder.printed).toEqual(['--keep: the runs that must be kept take up 1 MB, more than the limit']);
 });
 
-test('a folder that was removed in part is no evidence, and its rest is removed', async () => {
+test('a directory that was removed in part is not evidence, and its rest is removed', async () => {
   using folder = await folderWith('aaaa');
   rmSync(folder.path(0), { recursive: true });
   rmSync(folder.path(3, 'result.json'));
   expect(await folder.keep('0')).toBe('.aa.');
 });
 
-test('runs in progress, those of another night, links and folders of others stay', async () => {
+test('runs in progress, those of another nightly run, links and unrelated directories stay', async () => {
   using folder = await folderWith('ppppppp');
   using outside = await folderWith('ppp');
   rmSync(folder.path(0, 'index.html'));
@@ -139,7 +139,7 @@ test('the pass before a violation stays, and the first undecided run of tonight'
   expect([...evidenceOf(lines, 'tonight')].toSorted()).toEqual(['2', '3', '5']);
 });
 
-test('the pass of the last good night stays, although other seeds have passed since', () => {
+test('the pass of the last good nightly run stays, although other seeds have passed since', () => {
   const lines = [...'ppvpvpv'].map((letter, i): TrendLine => ({
     ...base,
     verdict: letter === 'p' ? 'pass' : 'violation',
@@ -150,6 +150,6 @@ test('the pass of the last good night stays, although other seeds have passed si
   expect([...evidenceOf(lines.toSpliced(4, 1), 'tonight', lines)].toSorted()).toEqual(['1', '2', '6']);
 });
 
-test.each(['', '-1', '1.5', '5G', '2h', '1,2', '20,'])('--keep %j is refused', (text) => {
+test.each(['', '-1', '1.5', '5G', '2h', '1,2', '20,'])('--keep %j is rejected', (text) => {
   expect(() => parseKeep(text)).toThrow('should be a number of runs, an age or a size');
 });

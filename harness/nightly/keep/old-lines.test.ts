@@ -37,7 +37,7 @@ const tests = fc.array(fc.record({ stretches, kind: fc.constantFrom('plain', 'se
   maxLength: 3,
 });
 
-test('a night has the same reports as if no earlier one had moved old lines', () => {
+test('a nightly run has the same reports as if no earlier one had moved old lines', () => {
   fc.assert(
     fc.property(tests, (drawn) => {
       const nightOf = (ago: number): string => `2026-01-01T00-00-${999 - ago}`;
@@ -90,7 +90,7 @@ const rows = (...path: string[]): string[] =>
     .trim()
     .split('\n');
 
-test('of a test that always passes, the first run, runs with a folder and the last nights stay; no line is lost', () => {
+test('of a test that always passes, the first run, runs with a directory and the last nightly runs stay; no line is lost', () => {
   using results = folder();
   const lines = madeNights(60, 40);
   const passing = lines.filter((_, i) => i % 40 === 9).map(({ run }) => run);

@@ -55,7 +55,7 @@ const kindIn = (headline: string): string =>
 const historyOf = ({ body, comments }: Issue): string[] =>
   [body, ...comments].map((text) => /\*\*(.*)\.\*\*/.exec(text)?.[1] ?? '');
 
-test('sixty nights: one issue for the signature, and a message for each change', async () => {
+test('sixty nightly runs: one issue for the signature, and a message for each change', async () => {
   using hub = await githubServer();
   using chat = await slackServer();
   const letters = `${'p'.repeat(10)}vvv${'p'.repeat(20)}vcv${'p'.repeat(24)}`;
@@ -107,7 +107,7 @@ test('sixty nights: one issue for the signature, and a message for each change',
     expect(JSON.stringify(chat.messages[0])).toContain(part);
 });
 
-test('GitHub: the next night sends what could not be sent, and finds its issue among hundreds', async () => {
+test('GitHub: the next nightly run sends what could not be sent, and finds its issue among hundreds', async () => {
   using hub = await githubServer();
   const send = github(hub.env, ignore);
   hub.failures.push([502, 'Bad Gateway']);
@@ -147,7 +147,7 @@ test('GitHub: what people have done to an issue is respected, unless they closed
   expect([hub.issues.length, issue.state, issue.comments.length]).toEqual([1, 'closed', 2]);
 });
 
-test('GitHub: a token that cannot set the label is an error, because each night would open another issue', async () => {
+test('GitHub: a token that cannot set the label is an error, because each nightly run would open another issue', async () => {
   using hub = await githubServer();
   await expect(github({ ...hub.env, GITHUB_TOKEN: 'reader' }, ignore)(notices('v'))).rejects.toThrow(
     'is not allowed to set the label',
@@ -231,7 +231,7 @@ test('no text ends its code block', () => {
   );
 });
 
-test('Slack accepts the message of a night with a hundred long violations', async () => {
+test('Slack accepts the message of a nightly run with a hundred long violations', async () => {
   using chat = await slackServer();
   const lines = Array.from({ length: 100 }, (_, i) =>
     linesOf('v', { ...hostile, run: `r${i}`, test: `t${i}`, signatures: [`s${i}`] }),
@@ -240,7 +240,7 @@ test('Slack accepts the message of a night with a hundred long violations', asyn
   expect(chat.messages[0]?.blocks.at(-1)?.text.text).toBe('And 92 more.');
 });
 
-test('a service that fails does not prevent the others, and a night that throws is reported', async () => {
+test('a service that fails does not prevent the others, and a nightly run that throws is reported', async () => {
   using chat = await slackServer();
   using hub = await githubServer();
   for (const [name, value] of Object.entries({ ...hub.env, ...chat.env, GITHUB_TOKEN: 'wrong' }))
@@ -258,7 +258,7 @@ test('a service that fails does not prevent the others, and a night that throws 
   expect(JSON.stringify(chat.messages[1])).toContain('no tests');
 });
 
-test('a message that could not be sent is sent by the next night that can, once, and only to that service', async () => {
+test('a message that could not be sent is sent by the next nightly run that can, once, and only to that service', async () => {
   using chat = await slackServer();
   await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-notify-'));
   const file = join(folder.path, 'headlines');
@@ -311,7 +311,7 @@ test.each([
   [{ notify: ['slack'] }, /^--notify: the environment variable SLACK_WEBHOOK_URL is not valid$/],
   [{ notify: ['github'] }, 'GITHUB_TOKEN is not set'],
   [{ onChange: 'true', reportUrl: 'reports' }, 'should begin with https://'],
-])('%j is refused before the night begins', async (options, message) => {
+])('%j is rejected before the nightly run begins', async (options, message) => {
   vi.stubEnv('SLACK_WEBHOOK_URL', 'secret');
   vi.stubEnv('GITHUB_TOKEN', '');
   await expect(withNotifications(options, ignore, async () => 0)).rejects.toThrow(message);

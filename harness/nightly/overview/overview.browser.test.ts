@@ -8,7 +8,7 @@ import { renderResults } from './overview.ts';
 import { executablePath, noChromium, unlessChromium } from '../../report/testing/chromium.ts';
 import { madeNights } from '../testing/nights.ts';
 
-test.skipIf(noChromium)(`sixty nights can be filtered, and opened by keyboard${unlessChromium}`, async () => {
+test.skipIf(noChromium)(`sixty nightly runs can be filtered, and opened by keyboard${unlessChromium}`, async () => {
   await using results = await mkdtempDisposable(join(tmpdir(), 'labrys-results-'));
   addToTrend(results.path, ...madeNights(60, 6));
   await using browser = await chromium.launch({ executablePath, args: ['--no-sandbox', '--disable-gpu'] });

@@ -61,7 +61,7 @@ test('every square leads to a report or to a row, and a seeded bug that was foun
   expect([...rows.values()].slice(0, 3)).toEqual(['violation', 'seeded bug found', 'passed']);
 });
 
-test('a folder without runs has a page', async () => {
+test('a directory without runs has a page', async () => {
   await using results = await mkdtempDisposable(join(tmpdir(), 'labrys-results-'));
   expect(textOf(await readFile(await renderResults(results.path), 'utf8'))).toContain('No runs yet');
 });

@@ -13,7 +13,7 @@ function runWith(counts: Readonly<Record<string, number>>) {
   return trendLine(plan, { ...result, properties });
 }
 
-test('a night reports the assertions that none of its runs has met', () => {
+test('a nightly run reports the assertions that none of its runs has met', () => {
   const runs = [runWith({ retried: 0, refunded: 0 }), runWith({ retried: 2 }), runWith({})];
   expect(describeUnmet({ runs })).toEqual([
     'In 3 recorded runs, 1 rare path or “sometimes” assertion never occurred: “refunded”. The other 1 did.',

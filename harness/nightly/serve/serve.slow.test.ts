@@ -112,7 +112,7 @@ test('invalid files are named on the results page, and other runs are still show
   expect(page).toMatch(/trend\.jsonl: line 2 was ignored: /);
 });
 
-test('files outside of the results folder are not served, and nodes’ data is served as text', async () => {
+test('files outside of the results directory are not served, and nodes’ data is served as text', async () => {
   await using server = await served('pass');
   const data = join(server.path, 'pass', 'nodes', 'n1', 'data');
   await mkdir(data, { recursive: true });
@@ -127,7 +127,7 @@ test('files outside of the results folder are not served, and nodes’ data is s
   expect(await raw(server.url, '//')).toBe(200);
 });
 
-test('requests with another host or method are refused', async () => {
+test('requests with another host or method are rejected', async () => {
   await using server = await served('pass');
   expect(await raw(server.url, '/', { host: 'evil.example' })).toBe(421);
   expect(await raw(server.url, '/', {}, 'POST')).toBe(405);

@@ -29,7 +29,7 @@ interface TestEntry {
 
 const limits = { bytes: 2 ** 20, files: 1000 };
 
-test('files and folders are extracted without the leading folder, and keep only the executable bit', async () => {
+test('files and directories are extracted without the leading directory, and keep only the executable bit', async () => {
   const archive = await archiveOf([
     { path: 'data/', type: 'directory', mode: 0o700 },
     { path: 'data/deep/er/', type: 'directory', mode: 0o001 },
@@ -43,7 +43,7 @@ test('files and folders are extracted without the leading folder, and keep only 
   expect(lstatSync(join(folder, 'g')).mode & 0o7511).toBe(0o400);
 });
 
-test('no archive can write outside of the folder, or create a link or device in it', async () => {
+test('no archive can write outside of the directory, or create a link or device in it', async () => {
   const part = fc.constantFrom('..', '.', '', 'a', 'b', 'secret', 'in', 'x'.repeat(300), '\u202e');
   const path = fc.tuple(fc.boolean(), fc.array(part, { minLength: 1, maxLength: 5 }));
   const text = path.map(([absolute, parts]) => (absolute ? `${parent}/` : '') + parts.join('/'));
@@ -73,7 +73,7 @@ test('no archive can write outside of the folder, or create a link or device in 
   );
 });
 
-test('a symbolic link is skipped, and a file below its name is created in the folder', async () => {
+test('a symbolic link is skipped, and a file below its name is created in the directory', async () => {
   const skipped = await extractAll([
     { path: 'out', type: 'symlink', target: parent },
     { path: 'out/secret', content: 'taken' },
@@ -87,7 +87,7 @@ test('a symbolic link is skipped, and a file below its name is created in the fo
   ]);
 });
 
-test('a hard link becomes a copy; one to a file outside of the folder is skipped', async () => {
+test('a hard link becomes a copy; one to a file outside of the directory is skipped', async () => {
   const skipped = await extractAll([
     { path: 'f', content: 'one' },
     { path: 'second', type: 'link', target: 'f' },

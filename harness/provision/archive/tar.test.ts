@@ -83,7 +83,7 @@ test('data that is not an archive is rejected', async () => {
   await expect(read).rejects.toThrow('Invalid tar header');
 });
 
-test('the system’s tar reads our archives, with folders and long names, and we read its archives', async () => {
+test('the system’s tar reads our archives, with directories and long names, and we read its archives', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'labrys-tar-'));
   try {
     const long = `${'a'.repeat(80)}/${'b'.repeat(80)}`;

@@ -42,7 +42,7 @@ describe.skipIf(unless !== '')(`failing disks of containers${unless}`, () => {
     await cluster?.[Symbol.asyncDispose]();
   });
 
-  test('a node sees its files and nothing else, and can use it like any folder', async () => {
+  test('a node sees its files and nothing else, and can use it like any directory', async () => {
     expect(await shell('ls -A; cat conf/settings')).toBe('conf\nall of them');
     const asUser = 'setpriv --reuid=1000 --regid=1000 --clear-groups sh -c';
     await shell(`${asUser} 'echo mine > file; mkdir folder; ln -s file link; mkfifo pipe; chmod 600 file'`);

@@ -56,7 +56,7 @@ describe.skipIf(!engine)(`errors of an engine${unless}`, () => {
     await expect.poll(() => n1?.exitStatus?.(), { timeout: 20_000 }).toEqual({ code: 7, signal: undefined });
   });
 
-  test('a long log takes little room, in the run’s folder and in the engine', async () => {
+  test('a long log takes little room, in the run’s directory and in the engine', async () => {
     vi.stubEnv('LABRYS_MAX_LOG', '100kB');
     await using _ = await provision({ command: ['sh', '-c', 'seq 1000000; sleep 100'], image: base }).finally(
       () => vi.unstubAllEnvs(),

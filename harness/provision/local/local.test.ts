@@ -100,7 +100,7 @@ describe.skipIf(!unlessInside.here)(`local${unlessInside.reason}`, () => {
     }
   });
 
-  test('the exit status of a node is right even if its place notices the end late', async () => {
+  test('the exit status of a node is right even if its sandbox notices the end late', async () => {
     await using cluster = await provision(['sh', '-c', 'echo $PPID; exec sleep 1000']);
     const node = cluster.nodes[0]!;
     await expect.poll(() => node.lastLines()).toHaveLength(1);

@@ -121,7 +121,7 @@ export function runtimeConformance(
       expect((await size())?.disk).toBeGreaterThanOrEqual((before?.disk ?? 0) + 100_000);
     });
 
-    test('a node’s output is in the run’s folder, and lastLines returns its end', async () => {
+    test('a node’s output is in the run’s directory, and lastLines returns its end', async () => {
       await until(() => output('n1', 'stdout.log').startsWith('boot 1\n'));
       await until(() => output('n1', 'stderr.log').startsWith(`listening on ${ports.service}\n`));
       await until(() => node('n1').lastLines().includes('boot 1'));
@@ -351,7 +351,7 @@ export function runtimeConformance(
       expect(existsSync(join(plan.folder, 'nodes', n3.name, 'data'))).toBe(false);
     });
 
-    test('keepData keeps the nodes’ regular files and folders after the cluster is disposed', async () => {
+    test('keepData keeps the nodes’ regular files and directories after the cluster is disposed', async () => {
       const plan = spec();
       await using cluster = await provision(plan);
       for (const node of cluster.nodes) await waitUntilReady(node);

@@ -60,7 +60,7 @@ const trees = fc.dictionary(fc.stringMatching(/^([a-c][ .-]?\/){0,2}[x-zé]{1,4}
 });
 
 describe.skipIf(process.platform !== 'linux')('the files of a guest', () => {
-  test('give the same archive in any folder, order and time, and it has their contents', () => {
+  test('give the same archive in any directory, order and time, and it has their contents', () => {
     fc.assert(
       fc.property(trees, (contents) => {
         using first = project(contents);

@@ -86,7 +86,7 @@ test('without the checker’s word, the last read is marked, and there are no st
   expect(describe(shown).at(-1)).not.toContain('wrote');
 });
 
-test('a write without an answer may take effect at any later time, until a read returns its value', () => {
+test('a write without a response may take effect at any later time, until a read returns its value', () => {
   const shown = proof(
     'register',
     `n1 |─ x: write 1 ─|

@@ -78,7 +78,7 @@ describe.skipIf(noChromium)(`one moment in the explorer${unlessChromium}`, () =>
   }
   const node = (number: number) => text(`.replicas > li:nth-child(${number})`);
 
-  test('an operation shows each node at the time of the answer, with its last log lines', async () => {
+  test('an operation shows each node at the time of the response, with its last log lines', async () => {
     await open('anomaly=1');
     expect(await node(1)).toMatch(
       /^n1 role leader since 1\.000 s.* term 3 .* end of log 40 .* value of x246 14 since 9\.300 s 1\.000 s <i>long before$/,

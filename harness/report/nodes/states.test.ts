@@ -14,7 +14,7 @@ const round = (at: number, ...events: readonly unknown[]) => ({
 const spans = (...rounds: readonly object[]) =>
   traceStates(rounds).map(({ kind, key, text, from, to }) => `${kind} ${key}=${text} ${from}..${to}`);
 
-test('a state lasts until the next one of its kind and key, and at most until the last answer', () => {
+test('a state lasts until the next one of its kind and key, and at most until the last response', () => {
   expect(
     spans(
       round(30, ['value', 'x', '1', 1010], ['value', 'y', '5', 1015], ['value', 'x', '1', 1020]),
@@ -23,7 +23,7 @@ test('a state lasts until the next one of its kind and key, and at most until th
   ).toEqual(['value x=1 10..40', 'value y=5 15..50', 'value x=2 40..60']);
 });
 
-test('nothing is known between the last answer of a process and the reports of the next one', () => {
+test('nothing is known between the last response of a process and the reports of the next one', () => {
   expect(
     spans(
       round(30, ['role', '', 'leader', 1010], ['value', 'x', '1', 1020]),

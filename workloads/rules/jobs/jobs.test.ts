@@ -244,7 +244,7 @@ describe('compared with a search through all executions of a correct queue', () 
       within: fc.constant(DEFAULT_PROMISES.within),
     });
 
-  test('a history that some execution explains is never accused', async () => {
+  test('a history that some execution explains is never reported as a violation', async () => {
     await fc.assert(
       fc.asyncProperty(
         histories(false),
@@ -258,7 +258,7 @@ describe('compared with a search through all executions of a correct queue', () 
     );
   });
 
-  test('if all outcomes are known and no lease ends, exactly the other histories are accused', async () => {
+  test('if all outcomes are known and no lease ends, exactly the other histories are violations', async () => {
     const seen = new Set<unknown>();
     await fc.assert(
       fc.asyncProperty(histories(true), promises([Infinity], ['after-faults']), async (steps, promised) => {

@@ -91,7 +91,7 @@ test('with fencing, simultaneous holds are allowed if stale uses are rejected', 
   expect(judge('0a 0=1 1a 1=2 1u 1+ 0u 0+', { promise: 'fencing' }).valid).toBe(false);
 });
 
-test('a lock that is refused long after the last operation of its holder is lost', () => {
+test('a lock that cannot be acquired long after the last operation of its holder is lost', () => {
   const waiting = '1a 1- 1a 1- 1a 1- 1a 1- ';
   const options = { recoveryMs: 3000 };
   expect(judge(`0a 0=1 ${waiting}`, options)).toMatchObject({

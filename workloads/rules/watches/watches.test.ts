@@ -103,7 +103,7 @@ function withMistake(events: readonly WatchEvent[], mistake: Mistake, at: number
 
 describe.each(['all', 'coalesced'] as const)('with %s events', (events) => {
   test.each(['entries', 'now'] as const)(
-    'a history that some order explains is never accused: begins=%s',
+    'a history that some order explains is never reported as a violation: begins=%s',
     async (begins) => {
       await fc.assert(
         fc.asyncProperty(histories(25, ['ok', 'ok', 'ok', 'info', 'fail'], begins), async (recorded) => {
@@ -116,7 +116,7 @@ describe.each(['all', 'coalesced'] as const)('with %s events', (events) => {
     },
   );
 
-  test('if updates do not overlap, every history that no order explains is accused', async () => {
+  test('if updates do not overlap, every history that no order explains is a violation', async () => {
     await fc.assert(
       fc.asyncProperty(histories(0, ['ok', 'ok', 'ok', 'fail']), async (recorded) => {
         const { history } = tabulate(recorded);
@@ -128,7 +128,7 @@ describe.each(['all', 'coalesced'] as const)('with %s events', (events) => {
   });
 });
 
-test('what breaks the promise of concurrent replicas also breaks that of coalesced events', async () => {
+test('a history that breaks the guarantee of concurrent replicas also breaks that of coalesced events', async () => {
   await fc.assert(
     fc.asyncProperty(histories(25, ['ok', 'info', 'fail']), async (recorded) => {
       const { history } = tabulate(recorded);

@@ -32,7 +32,7 @@ describe('fields that could change the verdict are kept', () => {
     expect([[...history.session], warnings]).toEqual([[0, 0], []]);
   });
 
-  test('the refusal of a compare-and-set that ended with ok', () => {
+  test('the rejection of a compare-and-set that ended with ok', () => {
     const cas = ':process 0, :f :cas, :value [1 2], :type';
     expect(readHistory(edn(`${cas} :invoke`, `${cas} :ok, :refused true`)).history.operation(0).output).toBe(
       false,
@@ -116,11 +116,11 @@ describe('if each client numbers its own events', () => {
     ]);
   });
 
-  test('logs without times are refused, because nothing orders them', () => {
+  test('logs without times are rejected, because nothing orders them', () => {
     expect(() => readHistory(fileOf(grouped, false))).toThrow('each client has its own log');
   });
 
-  test('two runs in one file are still refused', () => {
+  test('two runs in one file are still rejected', () => {
     expect(() => readHistory(fileOf(EVENTS, false).repeat(2))).toThrow('several runs');
   });
 });

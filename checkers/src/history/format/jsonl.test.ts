@@ -20,7 +20,7 @@ const events: (HistoryEvent | Mark)[] = [
 ];
 const text = events.map((event) => `${printEvent(event)}\n`).join('');
 
-test('printed operations and marks are read back', () => {
+test('printed operations and annotations are read back', () => {
   const { history, marks, torn } = readJsonl(text);
   expect([...history]).toEqual([...tabulate(events).history]);
   expect(history.operation(0)).toEqual({

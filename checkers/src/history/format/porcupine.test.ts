@@ -211,7 +211,7 @@ function hashed(text: string): object {
   return { Hash: Number(hash) };
 }
 
-test('a correct etcd is never accused, and a lost write is found', async () => {
+test('a correct etcd causes no false positive, and a lost write is found', async () => {
   const time = fc.integer({ min: 1, max: 2500 });
   const one = fc.record({
     request: command,

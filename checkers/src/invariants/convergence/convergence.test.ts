@@ -360,7 +360,7 @@ describe('nodes that do not answer reads themselves', () => {
     expect(verdictOn(['n1', 'write', 'n1'], ['n1', 'read', 'n2'], ['n2', 'read', 'n2'])).toBe(true);
   });
 
-  test('need not, if they have always refused them', () => {
+  test('need not do so if they have always rejected them', () => {
     expect(verdictOn(['n1', 'write', 'n1'], ['n1', 'read', 'n1'], ['n2', 'read', 'fail'])).toBe(true);
   });
 
@@ -370,7 +370,7 @@ describe('nodes that do not answer reads themselves', () => {
     expect(verdictOn(['n1', 'write', 'n1'], ...earlier, ['n1', 'write', 'n1'], ...last)).toBe('unknown');
   });
 
-  test('leave the result open, if no node answers', () => {
+  test('leave the result open, if no node responds', () => {
     expect(verdictOn(['n1', 'write', 'n1'], ['n1', 'read', 'fail'], ['n2', 'read', 'fail'])).toBe('unknown');
   });
 });

@@ -20,7 +20,7 @@ function step(total: number, { f, input, output }: Operation): number | undefine
   return output === undefined || output === input || output === next ? next : undefined;
 }
 
-test('with increments and decrements, the counter agrees with brute force, and its bounds accuse no legal history', () => {
+test('with increments and decrements, the counter agrees with brute force, and its bounds report no violation in a legal history', () => {
   const answers = new Set<string>();
   fc.assert(
     fc.property(historiesOf(fc.array(operation, { minLength: 1, maxLength: 6 })), (history) => {

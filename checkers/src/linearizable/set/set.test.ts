@@ -76,7 +76,7 @@ test('histories of a correct set are valid, with a correct proof', () => {
   );
 });
 
-test('a wrong answer of contains is detected and is part of the counterexample', () => {
+test('a wrong result of contains is detected and is part of the counterexample', () => {
   let changed = 0;
   fc.assert(
     fc.property(loads, fc.nat(), (load, pick) => {

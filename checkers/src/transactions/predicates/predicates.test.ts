@@ -250,7 +250,7 @@ test('only read uncommitted lets a delete that is rolled back hide a row', () =>
   expect(verdictOn(predicates({ level: 'read committed' }), history).valid).toBe(false);
 });
 
-test('a store in which each step sees the latest commits, or those of a replica, is never accused at read committed', () => {
+test('a store in which each step sees the latest commits, or those of a replica, causes no false positive at read committed', () => {
   const lags = fc.infiniteStream(fc.nat(3));
   fc.assert(
     fc.property(transactions(['insert', 'w', 'delete']), lags, (drawn, lag) => {

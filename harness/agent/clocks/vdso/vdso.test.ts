@@ -49,7 +49,7 @@ test('an image without section headers has the same functions, and more spare sp
   );
 });
 
-test('a damaged image is parsed or refused, without an endless loop', () => {
+test('a damaged image is parsed or rejected, without an endless loop', () => {
   const damage = fc.array(fc.tuple(fc.nat({ max: 600 }), fc.nat({ max: 255 })), {
     minLength: 1,
     maxLength: 12,
@@ -64,7 +64,7 @@ test('a damaged image is parsed or refused, without an endless loop', () => {
   );
 });
 
-test('refuses bytes that are not an ELF image', () => {
+test('rejects bytes that are not an ELF image', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 4096 }), (bytes) => {
       expect(() => parseVdso(Buffer.from(bytes))).toThrow(NotAVdso);

@@ -36,7 +36,7 @@ test('no volume or network of the copy can be the user’s', () => {
   expect(copy.networks).toEqual({ default: { labels } });
 });
 
-test('writable folders are copied, also those behind symbolic links and those that do not exist', () => {
+test('writable directories are copied, also those behind symbolic links and those that do not exist', () => {
   using temporary = mkdtempDisposableSync(join(tmpdir(), 'labrys-mounts-'));
   const at = (path: string): string => join(realpathSync(temporary.path), path);
   for (const folder of ['app/conf', 'disk', 'docs']) mkdirSync(at(folder), { recursive: true });
@@ -56,7 +56,7 @@ test('writable folders are copied, also those behind symbolic links and those th
   ]);
 });
 
-test('containers get no socket of the machine, and its folders only read-only', () => {
+test('containers get no socket of the machine, and its directories only read-only', () => {
   expect(
     mounted(bind('/var/run/docker.sock', true), bind('/var/run'), bind('/run/labrys-db', true), bind('/sys')),
   ).toEqual([
@@ -77,7 +77,7 @@ test.each<[ComposeService, string]>([
     { ports: [{ target: 80, published: '81' }], environment: { PEER: 'host.docker.internal:81' } },
     'internal:81',
   ],
-])('%j is refused', (service, words) => {
+])('%j is rejected', (service, words) => {
   expect(() => requireSeparable(project({ db: service }))).toThrow(words);
 });
 

@@ -36,7 +36,7 @@ test('a missing Dockerfile is an error', () => {
   expect(() => readContext({ context: folder, dockerfile: 'Other' }, [])).toThrow(/there is no .*Other/);
 });
 
-test('.dockerignore excludes folders and globs, and includes files by !', () => {
+test('.dockerignore excludes directories and globs, and includes files by !', () => {
   const paths = ['Dockerfile', 'a.md', 'src/b.md', 'node_modules/x/y.js', 'src/c.ts'];
   expect(applyDockerignore(paths, '')).toEqual(paths);
   expect(applyDockerignore(paths, '# why\nnode_modules\n**/*.md\n')).toEqual(['Dockerfile', 'src/c.ts']);

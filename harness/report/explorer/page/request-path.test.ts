@@ -20,7 +20,7 @@ function pathIn(links: readonly Link[], from: number, to: number): number[] {
   return requestPath({ ...messageColumns(0), ...columns }, 0, from, to);
 }
 
-test('a path has the batch that the answer waited for and late replies, and nothing of other clients', () => {
+test('a path has the batch that the response waited for and late replies, and nothing of other clients', () => {
   const links = [
     { client: 0 },
     { cause: 0 },
