@@ -153,7 +153,7 @@ test('verdicts do not depend on the block size of vector clocks', () => {
 
 describe.skipIf(recordedAt === undefined)(
   recordedAt === undefined
-    ? 'recorded histories (skipped: LABRYS_HISTORIES names no folder)'
+    ? 'recorded histories (skipped: LABRYS_HISTORIES names no directory)'
     : 'recorded histories',
   () => {
     test.for(recorded('awdit-tests'))('$file', (entry) => {
