@@ -60,7 +60,8 @@ function night(): void {
     const { runs, tests, violations, seconds } = readNight(folder);
     if (violations < tests)
       throw new Error(`only ${violations} of ${tests} tests show the stale reads of toykv`);
-    if (runs.some(({ replays }) => replays)) throw new Error('the nightly run did not treat the violations as known');
+    if (runs.some(({ replays }) => replays))
+      throw new Error('the nightly run did not treat the violations as known');
     report(
       `a nightly run of ${tests} tests, with ${(seconds / tests).toFixed(1)} s of load each`,
       timed.seconds / tests,

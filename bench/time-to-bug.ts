@@ -58,7 +58,8 @@ const times: number[] = [];
 for (const { protocol, catalog, isProduct } of await bugCatalogs()) {
   if (isProduct) continue;
   for (let seed = 1; command.length === 0 && seed <= 12; seed++)
-    if ((await attempt(protocol, seed, {}))[0]) throw new Error(`false positive: the correct ${protocol} has a violation with seed ${seed}`);
+    if ((await attempt(protocol, seed, {}))[0])
+      throw new Error(`false positive: the correct ${protocol} has a violation with seed ${seed}`);
   for (const [bug, { options = {} }] of Object.entries(catalog.bugs)) {
     let [isFound, total] = [false, 0];
     for (let seed = 1; !isFound && total < MAX_SECONDS; seed++) {

@@ -49,7 +49,14 @@ export function extentOfExamples(examples: readonly Anomaly[], total: number, of
     disjoint++;
   }
   const areMissed = examples.every(({ chain = [] }) => chain.flatMap(({ missed }) => missed).length === 1);
-  return atLeast(extent(disjoint, total, of, areMissed ? 'missed an earlier write' : passive(`inconsistent with other ${of}`)));
+  return atLeast(
+    extent(
+      disjoint,
+      total,
+      of,
+      areMissed ? 'missed an earlier write' : passive(`inconsistent with other ${of}`),
+    ),
+  );
 }
 
 /**

@@ -107,13 +107,16 @@ test(
   },
 );
 
-test.each([1, 2, 3])('correct gossip causes no false positive if its final reads fail (seed %i)', async (seed) => {
-  const options = { runtime: 'sim', nemesis: 'partition', time: 10_000, rate: 40, seed } as const;
-  const { verdict } = await sameEverywhere(async () =>
-    withFailingFinalReads(await prepare('gossip', options)),
-  );
-  expect(verdict).toBe('undecided');
-});
+test.each([1, 2, 3])(
+  'correct gossip causes no false positive if its final reads fail (seed %i)',
+  async (seed) => {
+    const options = { runtime: 'sim', nemesis: 'partition', time: 10_000, rate: 40, seed } as const;
+    const { verdict } = await sameEverywhere(async () =>
+      withFailingFinalReads(await prepare('gossip', options)),
+    );
+    expect(verdict).toBe('undecided');
+  },
+);
 
 test('a cluster that does not start has the same result everywhere, too', async () => {
   const setup = (): Promise<void> => Promise.reject(new EnvironmentError('the license has expired'));

@@ -31,13 +31,16 @@ test.each<[string, TestOptions, string]>([
   ['ticket-lock', {}, 'kill pause links hang late clock'],
   ['primary-backup', { options: { reads: 'lease' } }, 'kill pause links hang late'],
   ['three-phase-commit', {}, 'kill'],
-])('%s with %j gets the steps that it tolerates, and causes no false positive', async (system, options, expected) => {
-  const all = await runs(system, options);
-  const steps = all.flatMap((run) => run.steps);
-  const seen = Object.entries(KINDS).filter(([, pattern]) => steps.some(({ what }) => pattern.test(what)));
-  expect(seen.map(([kind]) => kind).join(' ')).toBe(expected);
-  expect(all.map(({ verdict }) => verdict)).not.toContain('violation');
-});
+])(
+  '%s with %j gets the steps that it tolerates, and causes no false positive',
+  async (system, options, expected) => {
+    const all = await runs(system, options);
+    const steps = all.flatMap((run) => run.steps);
+    const seen = Object.entries(KINDS).filter(([, pattern]) => steps.some(({ what }) => pattern.test(what)));
+    expect(seen.map(([kind]) => kind).join(' ')).toBe(expected);
+    expect(all.map(({ verdict }) => verdict)).not.toContain('violation');
+  },
+);
 
 test('it begins at once, and goes on until the end of the run', async () => {
   const times = (await runs('nwr', { workload: 'sessions' })).flatMap(({ steps }) =>

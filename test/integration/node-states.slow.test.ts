@@ -36,9 +36,7 @@ test.each(['raft', 'multi-paxos', 'zab', 'primary-backup'])(
           (state) =>
             state.node === answer.from && state.key === key && state.from <= answer.sent && asked <= state.to,
         );
-        expect(values.map(({ text }) => text)).toContain(
-          JSON.stringify(output)
-        );
+        expect(values.map(({ text }) => text)).toContain(JSON.stringify(output));
       }
       const cause = byId.get(answer.cause);
       if (f === 'write' && cause?.client === undefined && cause?.to === answer.from) counts.writes++;

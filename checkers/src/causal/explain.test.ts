@@ -169,7 +169,10 @@ test.each([
     'A deleted value came back: session 0 found nothing in x when it had written 1 to x, and then read 1 from x.',
   ],
   ['A |─ x: read → 7 ─|', 'Session 0 (operation 0) read 7 from x, which no operation wrote.'],
-])('lists, rejected updates and unwritten values each have their own wording: %s', async (picture, sentence) => {
-  const { summary, explanation } = await anomalyOf(picture);
-  expect(summary ?? explanation).toBe(sentence);
-});
+])(
+  'lists, rejected updates and unwritten values each have their own wording: %s',
+  async (picture, sentence) => {
+    const { summary, explanation } = await anomalyOf(picture);
+    expect(summary ?? explanation).toBe(sentence);
+  },
+);

@@ -102,21 +102,24 @@ const releasedByAnother: Actions = {
   continuesAfterInfo: true,
 };
 
-test.each(locks)('the checker agrees with brute force on a %s, with crashes and rejections', (name, model) => {
-  const found = { true: 0, false: 0 };
-  fc.assert(
-    fc.property(actions, (random) => {
-      const history = simulated(random, name === 'lock');
-      fc.pre(history.length > 0);
-      const { valid } = compareWithReference(history, model);
-      found[String(valid) as 'true']++;
-    }),
-    { numRuns: runs(6000), examples: [[releasedByAnother]] },
-  );
-  // Both legal and illegal histories must be common. For a mutex, only about 355 ± 20 of 6000 generated histories are
-  // illegal.
-  expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(200));
-});
+test.each(locks)(
+  'the checker agrees with brute force on a %s, with crashes and rejections',
+  (name, model) => {
+    const found = { true: 0, false: 0 };
+    fc.assert(
+      fc.property(actions, (random) => {
+        const history = simulated(random, name === 'lock');
+        fc.pre(history.length > 0);
+        const { valid } = compareWithReference(history, model);
+        found[String(valid) as 'true']++;
+      }),
+      { numRuns: runs(6000), examples: [[releasedByAnother]] },
+    );
+    // Both legal and illegal histories must be common. For a mutex, only about 355 ± 20 of 6000 generated histories are
+    // illegal.
+    expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(200));
+  },
+);
 
 test('the closure of a lock selects a legal part of a legal history, even if a process continues after a crash', () => {
   fc.assert(

@@ -58,12 +58,11 @@ export function statesOf(
       count === 1
         ? `only ${texts[0]}`
         : joinWords([...texts, ...(count > texts.length ? [`${count - texts.length} more`] : [])], 'or');
-    const fitting = [join(states), join(states.map(brief))].find(
-      ({ length }) => length <= limit,
-    );
+    const fitting = [join(states), join(states.map(brief))].find(({ length }) => length <= limit);
     return formatName(fitting ?? (count === 1 ? join(states.map(brief)) : `one of ${count} states`), limit);
   };
-  const name = subject === undefined ? formatKeyInSentence(key ?? operations[0]?.key) : formatName(subject, 40);
+  const name =
+    subject === undefined ? formatKeyInSentence(key ?? operations[0]?.key) : formatName(subject, 40);
   return { object: { subject: name || 'the state', formatStates }, stateChanges };
 }
 

@@ -65,7 +65,10 @@ export async function registerMap(
   const [history, context] = [historyOf(events), contextOf(options)];
   const results = new Conclusions(known);
   const others = unsupportedOperations(history, descriptionOf(linearizable(casRegister)));
-  if (others.length > 0) return results.lines(`this model applies only to registers, but the history also has these operations: ${others.join(', ')}`);
+  if (others.length > 0)
+    return results.lines(
+      `this model applies only to registers, but the history also has these operations: ${others.join(', ')}`,
+    );
   for (const [i, [decides, checker]] of CHECKERS.entries()) {
     if (decides.every((promise) => results.isSettled(promise))) continue;
     const now = context.now();
