@@ -2,7 +2,7 @@ import type { Key, MicroOperation } from 'knossos-js';
 import { expect, test } from 'vitest';
 import { seeded } from '../harness/random.ts';
 import { workloadConformance } from './testing/conformance.ts';
-import { simulate, type Reference } from './testing/simulate.ts';
+import { generatorOf, simulate, type Reference } from './testing/simulate.ts';
 import workload, { type ListAppendOps } from './list-append.ts';
 
 /** Creates a store of lists. With a mistake, every 50th transaction is executed incorrectly. */
@@ -63,4 +63,23 @@ test('the length of a list is limited by the lifetime of its key', () => {
     ([, key]) => key,
   );
   for (const of of appends.values()) expect(of.length).toBeLessThanOrEqual(1.5 * workload.defaults.perKey);
+});
+
+test('with very many keys, the final phase reads each key once on every node, even if some reads fail', () => {
+  const options = { ...workload.defaults, perKey: 2 };
+  const main = generatorOf(workload.main(options, seeded(1)));
+  const store = lists();
+  const keysIn = (value: unknown): Key[] => (value as readonly MicroOperation[]).map(([, key]) => key);
+  const used = new Set(
+    simulate(main, store, settings).flatMap(({ type, value }) => (type === 'invoke' ? keysIn(value) : [])),
+  );
+  expect(used.size).toBeGreaterThan(1000);
+  const final = simulate(workload.final?.(options, seeded(1), main) ?? [], store, settings);
+  const nodeOf = new Map(final.flatMap(({ process, node }) => (node ? [[process, node] as const] : [])));
+  for (const node of ['n1', 'n2', 'n3']) {
+    const read = final.flatMap(({ process, type, value }) =>
+      type === 'ok' && nodeOf.get(process) === node ? keysIn(value) : [],
+    );
+    expect(read.filter((key) => used.has(key)).toSorted()).toEqual([...used].toSorted());
+  }
 });

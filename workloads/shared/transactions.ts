@@ -9,7 +9,7 @@ import {
   type MicroOperation,
 } from 'knossos-js';
 import type { Random } from '../../harness/random.ts';
-import type { OperationGenerator, Source, Turn, Workload } from '../../harness/workload.ts';
+import type { Invocation, OperationGenerator, Source, Turn, Workload } from '../../harness/workload.ts';
 import { ignoreRealTime, writesWereKept, type Values } from './kept-writes.ts';
 import { CATCH_UP_MS, lastWriteWasSeen, withLastWrite, type LastWrite } from './last-write.ts';
 import { RotatingKeys, keyName, type RotatingKeysOptions } from './rotating-keys.ts';
@@ -49,6 +49,11 @@ export interface TransactionKind {
 const MAX_TRIES = 5;
 /** The number of keys that each transaction reads in the final phase. */
 const KEYS_PER_READ = 4;
+/**
+ * With more keys than this, the final phase reads each key once per node instead of once per process. Otherwise, a test
+ * with short-lived keys would have more final reads than other transactions.
+ */
+const MANY_KEYS = 400;
 
 export function transactions(kind: TransactionKind): Workload<TransactionOps, TransactionOptions> {
   const { name, about, write } = kind;
@@ -81,7 +86,8 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
     },
     main: (options, random) => new Transactions(write, options, random),
     final({ keys, within }, _, main, models) {
-      const reads = finalReads(keys, main instanceof Transactions ? main.keys.created : undefined);
+      const created = main instanceof Transactions ? main.keys.created : undefined;
+      const reads = created !== undefined && created > MANY_KEYS ? readsPerNode(created) : finalReads(keys, created);
       return models && ignoreRealTime(models) ? withLastWrite(reads, lastWrite, within) : reads;
     },
     finalWaitMs: ({ within }) => within,
@@ -161,12 +167,7 @@ function finalReads(keys: number, created?: number): Source<TransactionOps> {
     next({ process }) {
       const { next, empty, failed } = progressOf(process);
       if ((created === undefined ? empty >= maxEmpty : next >= created) || failed >= MAX_TRIES) return 'done';
-      const value = Array.from({ length: KEYS_PER_READ }, (_, i): MicroOperation => [
-        'r',
-        keyName(next + i),
-        null,
-      ]);
-      return { f: 'txn', value };
+      return readFrom(next);
     },
     observe({ process, type, value }) {
       const progress = progressOf(process);
@@ -179,6 +180,39 @@ function finalReads(keys: number, created?: number): Source<TransactionOps> {
     },
   };
 }
+
+/**
+ * Generates a final phase in which each of the `created` keys is read once on every node. The processes of a node take
+ * turns, so that another process continues if one of them gives up or times out.
+ */
+function readsPerNode(created: number): Source<TransactionOps> {
+  const nodes = new Map<string, { next: number; isBusy: boolean }>();
+  const processes = new Map<number, { progress: { next: number; isBusy: boolean }; failed: number }>();
+  return {
+    next({ process, node }) {
+      const progress = nodes.get(node) ?? { next: 0, isBusy: false };
+      const failed = processes.get(process)?.failed ?? 0;
+      nodes.set(node, progress);
+      processes.set(process, { progress, failed });
+      if (progress.next >= created || failed >= MAX_TRIES) return 'done';
+      return progress.isBusy ? 'wait' : readFrom(progress.next);
+    },
+    observe({ process, type }) {
+      const reader = processes.get(process);
+      if (reader === undefined) return;
+      reader.progress.isBusy = type === 'invoke';
+      if (type === 'invoke') return;
+      reader.failed = type === 'ok' ? 0 : reader.failed + 1;
+      if (type === 'ok') reader.progress.next += KEYS_PER_READ;
+    },
+  };
+}
+
+/** Returns a transaction that reads {@link KEYS_PER_READ} consecutive keys, starting with key number `first`. */
+const readFrom = (first: number): Invocation<TransactionOps> => ({
+  f: 'txn',
+  value: Array.from({ length: KEYS_PER_READ }, (_, i): MicroOperation => ['r', keyName(first + i), null]),
+});
 
 /** Returns the values in the result of a read: all elements of a list, or the value of a register if it has one. */
 const valuesIn = (found: unknown): readonly unknown[] =>
