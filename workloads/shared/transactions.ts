@@ -87,7 +87,8 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
     main: (options, random) => new Transactions(write, options, random),
     final({ keys, within }, _, main, models) {
       const created = main instanceof Transactions ? main.keys.created : undefined;
-      const reads = created !== undefined && created > MANY_KEYS ? readsPerNode(created) : finalReads(keys, created);
+      const reads =
+        created !== undefined && created > MANY_KEYS ? readsPerNode(created) : finalReads(keys, created);
       return models && ignoreRealTime(models) ? withLastWrite(reads, lastWrite, within) : reads;
     },
     finalWaitMs: ({ within }) => within,

@@ -34,13 +34,26 @@ PATH=$(dirname "$(readlink -f "$(command -v initdb || ls -v /usr/lib/postgresql/
  * The script that starts a server. On the first start, the primary creates a database, and a standby copies the
  * primary's database. Both work in a temporary directory, which is renamed once it is complete. Everything is synced,
  * because a power failure may follow soon.
+ *
+ * File operations in a node's data directory are slow, because they pass through Labrys' file system. The primary
+ * therefore runs `initdb` elsewhere and copies the result. It also drops the two template databases, which hold two
+ * thirds of the files that a standby must copy and that a server must sync after every crash.
  */
 const START_SCRIPT = `
 set -e
 cd "$1"${FIND_PROGRAMS}
 until [ -e database ]; do
   rm -rf new
-  if [ -z "$2" ]; then initdb --wal-segsize=1 --username=postgres --encoding=UTF8 --locale=C new > initdb.log
+  if [ -z "$2" ]; then
+    (
+      scratch=$(mktemp -d)
+      trap 'rm -rf "$scratch"' EXIT
+      initdb --no-sync --auth=trust --wal-segsize=1 --username=postgres --encoding=UTF8 --locale=C "$scratch/new"
+      printf '%s\\n' 'UPDATE pg_database SET datistemplate = false' 'DROP DATABASE template'{0,1} |
+        postgres --single -F -D "$scratch/new" -c exit_on_error=on postgres
+      cp -R "$scratch/new" new
+      initdb --sync-only new
+    ) > initdb.log
   else
     until : < "/dev/tcp/\${2%:*}/\${2#*:}"; do sleep 0.1; done 2> /dev/null
     pg_basebackup -c fast -R -U postgres -h "\${2%:*}" -p "\${2#*:}" -D new 2> basebackup.log || { sleep 0.1; continue; }
@@ -76,11 +89,17 @@ export const SETTINGS = {
 export const ACCESS = ['host all all all trust', 'host replication all all trust'];
 
 /** Returns a server's `postgresql.conf` and `pg_hba.conf`. */
-export function configOf(self: Member, { options }: Settings): Readonly<Record<string, string>> {
+export function configOf(
+  self: Member,
+  hasStandbys: boolean,
+  { options }: Settings,
+): Readonly<Record<string, string>> {
   const { wal_keep_size, ...common } = SETTINGS;
   // Keep much more WAL if the `ballast` option adds filler rows. Each maintenance command may write all of those rows
   // to the WAL, and a standby that missed them must still be able to catch up.
-  const keptMb = (options['ballast'] ?? '0') === '0' ? Number.parseInt(wal_keep_size) : 1024;
+  const forStandbysMb = (options['ballast'] ?? '0') === '0' ? Number.parseInt(wal_keep_size) : 1024;
+  // A single server keeps no extra WAL, so that its checkpoints recycle WAL files even in a short test.
+  const keptMb = hasStandbys ? forStandbysMb : 0;
   const settings = {
     listen_addresses: self.host,
     port: self.address('sql').split(':').at(-1) as string,

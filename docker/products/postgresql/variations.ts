@@ -52,7 +52,7 @@ export const variedOptions: Readonly<Record<string, SystemOption>> = {
       'the number of extra bytes in each new row. Wide rows fill pages, so tables grow and are pruned more often',
     default: '0',
     choices: ['0', '200', '2000'],
-    variations: ['0', '200', '2000', '2000'],
+    variations: ['0', '200', '2000'],
   },
   thresholds: {
     about:
