@@ -12,7 +12,7 @@ const LABELS: ReadonlyMap<string, Label> = new Map<string, Label>([
   ['explored', ['configurations explored']],
   ['keys violated', ['keys with a violation']],
   ['keys undecided', ['keys without a verdict']],
-  ['valid if registers began with', ['the history would be valid if the initial value were']],
+  ['valid if registers began with', ['initial value that would make the history valid']],
 
   ['proven', ['strongest levels satisfied']],
   ['refuted', ['weakest levels violated']],

@@ -66,9 +66,7 @@ test('an initial value that would make the history valid is reported', async () 
   const text = `${began}{:process 1 :type :ok :f :read :value 0 :time 4000000}\n`;
   expect(await run(text)).toMatchObject({
     code: 1,
-    out: expect.stringContaining(
-      '\n  the history would be valid if the initial value were: 0 (--initial 0)\n',
-    ),
+    out: expect.stringContaining('\n  initial value that would make the history valid: 0 (--initial 0)\n'),
   });
   expect(await run(text, '--initial', '0')).toMatchObject({ code: 0 });
   expect(await run(text.replace(':value 0 :time 4', ':value 7 :time 4'), '--initial', '0')).toMatchObject({

@@ -57,7 +57,7 @@ export const twoPhaseCommitRules =
           if (decision === 'commit') commits.set(id, progress.written);
         } else if (voted.has(id) && told.get(id) !== decision)
           broken(
-            `recorded ${decision} for ${id} after its yes vote, although it was told ${told.get(id) ?? 'no decision'}`,
+            `recorded ${decision} for ${id} after its yes vote, although it had ${told.has(id) ? `been told to ${told.get(id)}` : 'not been told the decision'}`,
           );
       },
       answers: {
