@@ -107,6 +107,8 @@ export const startCommand = (self: Member, settings: Settings): readonly string[
  *
  * On the first start, the script creates the database in a temporary directory, and renames the directory once it is
  * complete and synced. It does not start Group Replication at that point, because there is no group to join yet.
+ * The database is initialized outside the data directory and then copied, because initialization makes many small
+ * writes and syncs, which are slow in Labrys' file system.
  */
 const START_SCRIPT = `
 set -e
@@ -120,7 +122,13 @@ paths=()
 first=
 if [ ! -e database ]; then
   rm -rf new
-  mysqld --no-defaults --user=root "\${paths[@]}" --initialize-insecure --datadir="$1/new" "$2" 2> initialize.log
+  (
+    scratch=$(mktemp -d)
+    trap 'rm -rf "$scratch"' EXIT
+    mysqld --no-defaults --user=root "\${paths[@]}" --initialize-insecure --innodb-flush-method=nosync \\
+      --datadir="$scratch/new" "$2"
+    cp -R --sparse=never "$scratch/new" new
+  ) 2> initialize.log
   find new -exec sync {} +
   mv new database
   sync .
