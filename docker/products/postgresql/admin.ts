@@ -9,6 +9,12 @@ import { connectTo } from './connection.ts';
  */
 const REPEAT_MS = 3_000;
 
+/**
+ * The time after which the server cancels a maintenance command, in ms. Labrys stops waiting for a command after 10 s,
+ * but closing the session does not stop the command, which could then block clients for the rest of the test.
+ */
+const STATEMENT_TIMEOUT_MS = 8_000;
+
 type Ask = (sql: string) => Promise<readonly Row[]>;
 
 interface TableCommand {
@@ -68,6 +74,7 @@ function onTables({ about, statements, probe: [stateName, probe], isOnline }: Ta
     atLeader: true,
     run: (at, context) =>
       inSession(at, context, async (ask) => {
+        await ask(`SET statement_timeout = ${STATEMENT_TIMEOUT_MS}`);
         const effects: string[] = [];
         const end = context.time.now() + REPEAT_MS * 1e6;
         for (const { name } of await tablesInUse(ask)) {

@@ -74,7 +74,11 @@ export const variedOptions: Readonly<Record<string, SystemOption>> = {
     about: 'the type of the index on the keys of the workload’s table',
     default: 'btree',
     choices: ['btree', 'hash', 'gin', 'gist'],
-    variations: ['btree', 'btree', 'btree', 'hash', 'gin', 'gist'],
+    // Exclude GiST if the `ballast` option adds filler rows, because building that index could take most of a test.
+    variations: ({ ballast }) =>
+      ballast === '0'
+        ? ['btree', 'btree', 'hash', 'gin', 'gist']
+        : ['btree', 'btree', 'btree', 'hash', 'gin'],
   },
   'two-phase': {
     about: 'on: transactions of several statements end with PREPARE TRANSACTION and COMMIT PREPARED',
