@@ -20,7 +20,10 @@ export const thresholds = {
     about: 'for how many seconds old revisions are kept before etcd compacts them by itself; 0: forever',
     default: '0',
     // Most tests in a swarm disable compaction, because a compaction cancels any watch that is lagging.
-    variations: ['0', '0', '0', '2'],
+    // Transactions read old revisions, which is a different code path once those revisions are gone, so their tests
+    // always enable compaction unless they have watchers.
+    variations: ({ writes }, workload) =>
+      writes === 'transactions' && workload !== 'watch' ? ['1', '3'] : ['0', '0', '0', '2'],
   },
   'compaction-batch': {
     about: 'how many revisions a compaction deletes in one transaction',
