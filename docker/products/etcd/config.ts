@@ -8,7 +8,7 @@ export const thresholds = {
   'snapshot-count': {
     about: 'how many log entries a member applies before it saves a snapshot and compacts its Raft log',
     default: '100000',
-    variations: ['5', '20', '20', '100', '100000'],
+    variations: ['5', '20', '50'],
   },
   'catch-up-entries': {
     about:
@@ -19,11 +19,11 @@ export const thresholds = {
   'history-seconds': {
     about: 'for how many seconds old revisions are kept before etcd compacts them by itself; 0: forever',
     default: '0',
-    // Most tests in a swarm disable compaction, because a compaction cancels any watch that is lagging.
-    // Transactions read old revisions, which is a different code path once those revisions are gone, so their tests
-    // always enable compaction unless they have watchers.
+    // Continuous compaction cancels every watch that lags, so tests with watchers leave compaction to the maintenance
+    // commands and to the watchers themselves. Transactions read old revisions, which is a different code path once
+    // those revisions are gone, so their tests always enable compaction.
     variations: ({ writes }, workload) =>
-      writes === 'transactions' && workload !== 'watch' ? ['1', '3'] : ['0', '0', '0', '2'],
+      workload === 'watch' ? [] : writes === 'transactions' ? ['1', '3'] : ['0', '0', '0', '2'],
   },
   'compaction-batch': {
     about: 'how many revisions a compaction deletes in one transaction',
