@@ -1,7 +1,7 @@
 /**
  * Compares the tests that the current swarm generates with those of an earlier version: `npm run bench -- swarm-breadth
- * [SECONDS] [COMMIT] [OPTION...]`. For each bug in bench/quorum-store, it measures whether the tests find the bug
- * within SECONDS of CPU time.
+ * [SERVER] [SECONDS] [COMMIT] [OPTION...]`. SERVER is a directory in bench/, by default `quorum-store`. For each of
+ * its seeded bugs, the benchmark measures whether the tests find the bug within SECONDS of CPU time.
  *
  * The options are passed to `labrys test`, as in `--seed 2`. All tests run on the current version and in reused
  * threads, so only the choice of tests differs.
@@ -9,17 +9,18 @@
 import { execFileSync } from 'node:child_process';
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
+import type { System } from '../harness/system.ts';
 import { parseTest } from '../harness/plan/command-line.ts';
 import { prepare } from '../harness/plan/prepare.ts';
 import { runTest } from '../harness/run/run-test.ts';
 import { withReusedThreads } from '../harness/run/thread-policy.ts';
 import { argumentsOf } from '../harness/support/shell-words.ts';
 import { checkOut } from '../test/earlier.ts';
-import store from './quorum-store/system.ts';
 
-const [seconds = '180', commit = '00e223c5', ...more] = process.argv.slice(2);
+const [server = 'quorum-store', seconds = '180', commit = '00e223c5', ...more] = process.argv.slice(2);
 const root = join(import.meta.dirname, '..');
-const SYSTEM = './bench/quorum-store/system.ts';
+const SYSTEM = `./bench/${server}/system.ts`;
+const { default: store } = (await import(join(root, SYSTEM))) as { default: System };
 
 /** Generates a swarm with the given checkout of Labrys, and returns the command lines of the swarm's first tests. */
 function commandsOf(checkout: string): readonly string[] {
@@ -54,7 +55,7 @@ async function search(commands: readonly string[], bug?: string) {
 const earlier = checkOut(commit);
 const swarms = new Map<string, readonly string[]>();
 try {
-  cpSync(join(root, 'bench/quorum-store'), join(earlier.folder, 'bench/quorum-store'), { recursive: true });
+  cpSync(join(root, 'bench', server), join(earlier.folder, 'bench', server), { recursive: true });
   swarms.set(commit, commandsOf(earlier.folder)).set('now', commandsOf(root));
 } finally {
   earlier.remove();

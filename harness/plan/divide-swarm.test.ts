@@ -64,6 +64,25 @@ test.each([
   },
 );
 
+test('a swarm of Node programs begins with both drills under a light load, and a swarm on the kit has neither', async () => {
+  for (const seed of [1, 2]) {
+    const first = divideSwarm({ runtime: 'sim', nemesis: 'swarm', seed }).slice(0, 8);
+    const drillsOf = async (system: string) =>
+      (await Promise.all(first.map((options) => prepare(system, options)))).flatMap(({ plan }, index) => {
+        const fault = plan.faults[0]?.fault ?? '';
+        return fault.endsWith('-drill') && (plan.phases[0]?.perSecond ?? Infinity) <= 15 ? `${index} ${fault}` : [];
+      });
+    for (const system of [STORE, TOYKV])
+      expect(await drillsOf(system)).toEqual([
+        '1 recovery-drill',
+        '2 compaction-drill',
+        '4 recovery-drill',
+        '7 recovery-drill',
+      ]);
+    expect(await drillsOf('raft')).toEqual([]);
+  }
+});
+
 test('a swarm has busy tests, and the command of each test with a role repeats its plan', async () => {
   const tests = divideSwarm({ runtime: 'sim', nemesis: 'swarm', seed: 1 }).slice(0, 60);
   const operations: number[] = [];

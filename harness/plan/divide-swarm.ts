@@ -30,6 +30,12 @@ const MIN_TESTS = 12;
  */
 const TOUR_PLACES = [0, 2, 3, 5, 6];
 /**
+ * The first tests of a swarm of Node programs, one for each time slot. Such tests are expensive, and a short swarm may
+ * run no others, so their purposes are not left to chance. They are the two parts of a `tour`, drills that try many
+ * `faults`, a drill under `load`, and scenarios that are not drills (`none`).
+ */
+const OPENING = ['tour', 'faults', 'load', 'none', 'faults', 'tour', 'none', 'faults'] as const;
+/**
  * The schedule for a swarm's tests with heavy load. The swarm's time is divided into slots of {@link TEST_MS}. The
  * first such test starts in slot `first`, another follows every `every` slots, and each lasts `length` slots.
  */
@@ -42,7 +48,8 @@ const BUSY = { first: 8, every: 40, length: 2 } as const;
  *
  * Some tests are assigned a specific purpose (see {@link SwarmRole}). Five of the first seven form a tour, which means
  * that together they inject every kind of fault. A shorter swarm has a tour with fewer tests. A few later tests have
- * heavy load and run twice as long.
+ * heavy load and run twice as long. If the system consists of Node programs, the first eight tests follow
+ * {@link OPENING} instead.
  *
  * Without `--outages`, only the last test and every ninth ordinary test check for lasting damage by killing each node
  * in turn.
@@ -59,11 +66,13 @@ export function divideSwarm(options: TestOptions): readonly TestOptions[] {
   let [low, high] = [0, count - 1];
   for (let place = 0; place < count;) {
     const role = roleAt(place, count, seedNumber(place), seedNumber(0));
+    const roleForPrograms = openingRoleAt(place, count, seedNumber(0));
     const [number, length] = [role ? high-- : low++, role?.isBusy ? BUSY.length : 1];
     place += length;
     tests.push({
       ...options,
       ...(role && { role }),
+      ...(roleForPrograms && { roleForPrograms }),
       time: Math.round((length * ms) / count),
       seed: seedNumber(number),
       // Only some tests run the outage check, which kills each node once, because it takes a third of a short test's
@@ -88,6 +97,17 @@ function roleAt(place: number, count: number, seed: number, tourSeed: number): S
   // Tests with heavy load alternate between injecting the most basic kinds of fault and running a scenario. A scenario
   // can time its crashes to hit unusual writes, such as those of a compaction.
   return { faults: busyTests % 2 === 0 ? { part: 0, parts: TOUR_PARTS, seed } : 'scenario', isBusy: true };
+}
+
+/**
+ * Returns the purpose that {@link OPENING} assigns to the test in time slot `place` of a swarm with `count` slots, or
+ * undefined if it assigns none.
+ */
+function openingRoleAt(place: number, count: number, tourSeed: number): SwarmRole | undefined {
+  const kind = count > 1 ? OPENING[place] : undefined;
+  if (kind !== 'tour') return kind && { faults: 'scenario', drill: kind };
+  const partsBefore = (end: number): number => OPENING.slice(0, end).filter((one) => one === 'tour').length;
+  return { faults: { part: partsBefore(place), parts: partsBefore(count), seed: tourSeed } };
 }
 
 /** On real nodes, the number of tests that together inject every kind of fault. These tests are called a tour. */

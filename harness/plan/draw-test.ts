@@ -29,6 +29,8 @@ interface Shape {
   readonly clients: (nodes: number) => readonly number[];
   /** The rates to choose from. If there are none, the system's own rate is used. */
   readonly rates?: readonly number[];
+  /** True if the chosen rate is used even if the system specifies a higher one. Otherwise, the system's rate wins. */
+  readonly isFrugal?: true;
 }
 
 const anyClients = (): readonly number[] => [8, 20, 30];
@@ -57,6 +59,18 @@ const MIX_OF_PROGRAMS: Shape = { ...SIMULATED_MIX, rates: [10, 30, 30, 30, 50, 5
  * nodes, so that they all support the same faults.
  */
 const TOUR: Shape = { ...SIMULATED_SCENARIO, nodes: [3], rates: [25, 35, 50] };
+/**
+ * The sizes of the first tests in a swarm of Node programs, by kind of drill or for the `tour`.
+ * Most of their CPU time goes to operations, and an operation
+ * far from any fault rarely reveals a bug. Scenarios send bursts of operations when they need them, so they get by with
+ * the lowest rates.
+ */
+const OPENING = {
+  faults: { ...TOUR, clients: (nodes) => [Math.max(6, 3 * nodes)], rates: [10, 15], isFrugal: true },
+  load: { ...TOUR, clients: (nodes) => [5 * nodes], rates: [10, 15], isFrugal: true },
+  none: { ...TOUR, rates: [15, 25, 35], isFrugal: true },
+  tour: { ...TOUR, rates: [25, 35], isFrugal: true },
+} as const satisfies Record<string, Shape>;
 /** A test with heavy load runs between 1,800 and 4,500 operations in 30 s. */
 const BUSY: Shape = { nodes: [3], clients: () => [12], rates: [60, 60, 100, 150] };
 const REAL: Shape = { nodes: [3, 3, 5], clients: anyClients };
@@ -75,11 +89,12 @@ const TOUR_INTERVALS_MS = { quiet: [300, 450, 700], busy: [1000], least: 250 } a
  */
 const REAL_TOUR_INTERVALS_MS = [1000, 2000, 4000] as const;
 
-function shapeOf({ faults, isBusy }: SwarmRole, target: SwarmTarget): Shape {
+function shapeOf({ faults, drill, isBusy }: SwarmRole, target: SwarmTarget): Shape {
   if (target === 'real') return REAL;
   if (isBusy) return BUSY;
   if (faults === 'mix') return target === 'kit' ? SIMULATED_MIX : MIX_OF_PROGRAMS;
-  return faults === 'scenario' ? SIMULATED_SCENARIO : TOUR;
+  if (faults === 'scenario') return drill ? OPENING[drill] : SIMULATED_SCENARIO;
+  return target === 'kit' ? TOUR : OPENING.tour;
 }
 
 /**
@@ -136,7 +151,8 @@ async function dealTest(
   const { runtime = 'local' } = given;
   const random = seeded(seed).fork('test');
   const target = swarmTarget(traitsOf(runtime, system));
-  const { role = drawRole(seed, target) } = given;
+  const assigned = (target === 'programs' ? given.roleForPrograms : undefined) ?? given.role;
+  const role = assigned ?? drawRole(seed, target);
   const shape = shapeOf(role, target);
   const favorsMaintenance = dealer.pick('maintenance', [true, false], seeded(seed).fork('maintenance'));
   // In the simulation, all tests of a tour (a group of tests that together inject every kind of fault) share a workload
@@ -165,7 +181,8 @@ async function dealTest(
   const nodes =
     given.nodes ??
     (hasFixedSize ? undefined : Math.max(minNodes, dealer.pick('nodes', shape.nodes, random.fork('nodes'))));
-  const rate = system.rate ?? (shape.rates && random.fork('rate').pick(shape.rates));
+  const drawnRate = shape.rates && random.fork('rate').pick(shape.rates);
+  const rate = shape.isFrugal ? Math.min(system.rate ?? Infinity, drawnRate ?? Infinity) : (system.rate ?? drawnRate);
   const size = nodes ?? system.size ?? defaultNodes;
   const clients =
     target === 'real' && size === 1 && hasTransactions(definitionOf(system, workload))
@@ -174,6 +191,7 @@ async function dealTest(
   const isApplication = target === 'real' && size > 1 && hasProperties(system, workload);
   return {
     ...given,
+    ...(assigned && { role: assigned }),
     ...(isApplication && { time: given.time ?? applicationTimeMs(size) }),
     workload,
     options: drawnOptions,

@@ -36,6 +36,11 @@ export interface SwarmRole {
    * kinds of simple fault in quick succession (see {@link TourPart}).
    */
   readonly faults: 'scenario' | 'mix' | TourPart;
+  /**
+   * Restricts the choice of a scenario to drills of this kind (see {@link Fault.drill}), or with `none` to the scenarios
+   * that are not drills. If the system supports no such scenario, any scenario may be chosen.
+   */
+  readonly drill?: Fault['drill'] | 'none';
   /** True if the test runs enough operations to trigger compaction and log rotation in the system. */
   readonly isBusy?: true;
 }
@@ -86,7 +91,7 @@ export function drawFaults(
   seed: number,
   target: SwarmTarget,
   nodes: number,
-  { faults: wanted }: SwarmRole = drawRole(seed, target),
+  { faults: wanted, drill }: SwarmRole = drawRole(seed, target),
 ): readonly Fault[] {
   const random = seeded(seed).fork('swarm');
   const scenarios = supported.filter(isScenario);
@@ -99,7 +104,9 @@ export function drawFaults(
     // scenarios find fewer bugs there, because the other nodes make up for most mistakes of a crashed node.
     const findsLess = ({ continuous, needs }: Fault) =>
       test.isSimulated && hasElections && continuous && !needs.includes('cut');
-    return [pickWeighted(scenarios, (one) => (findsLess(one) ? 0.2 : 1) * weightOf(one), random)];
+    const matching = scenarios.filter((one) => (one.drill ?? 'none') === drill);
+    const allowed = matching.length > 0 ? matching : scenarios;
+    return [pickWeighted(allowed, (one) => (findsLess(one) ? 0.2 : 1) * weightOf(one), random)];
   }
   const mix =
     typeof wanted === 'object'

@@ -357,6 +357,11 @@ export type TestOptions = {
    * that reproduces the test lists the resulting faults and settings explicitly.
    */
   readonly role?: SwarmRole;
+  /**
+   * The purpose that replaces `role` if the system consists of simulated Node programs. A swarm provides both, because
+   * it is divided into tests before the system is loaded.
+   */
+  readonly roleForPrograms?: SwarmRole;
   /** The seeds of the preceding tests in a swarm on real nodes. This test's settings are chosen to complement theirs. */
   readonly earlierSeeds?: readonly number[];
   /** True if a swarm on real nodes chose this test to exercise the system's maintenance commands. Half of its tests do. */

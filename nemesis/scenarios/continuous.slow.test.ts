@@ -79,9 +79,11 @@ test.each([
   'brief-leaders',
   'cascade',
   'chaos',
+  'compaction-drill',
   'flapping-majorities',
   'former-members',
   'long-outage',
+  'recovery-drill',
   'shifting-leaders',
   'shifting-majorities',
 ])('with --quorum never, %s takes at most one of three nodes down', async (nemesis) => {

@@ -1,5 +1,5 @@
 import type { ClientControl, EventKind, FaultContext, ScenarioContext } from '../../harness/fault.ts';
-import type { ClockName, Link, Node, NodeActivity, Skew } from '../../harness/runtime.ts';
+import type { ClockName, DiskFault, DiskOperation, Link, Node, NodeActivity, Skew } from '../../harness/runtime.ts';
 import type { MemberRole } from '../../harness/system.ts';
 import type { LateKinds } from './late-messages.ts';
 import type { PowerLoss } from './power-loss.ts';
@@ -40,6 +40,11 @@ export interface ScenarioCluster
    * reads are failing, because most programs read their files only during recovery.
    */
   failRecovery(node: Node, ms: number): Promise<void>;
+  /**
+   * Makes one kind of operation fail on a node's disk, until the returned function is called. The node's program may
+   * exit in the meantime, so kill and restart it afterward. `disk` must be {@link tolerated}.
+   */
+  breakDisk(node: Node, operation: DiskOperation, trouble: DiskFault): Promise<Undo>;
   /**
    * Makes the disk syncs of the given nodes hang for `ms` milliseconds, and resolves when that time has passed. If a
    * node is built on the protocol kit and is killed right afterward, it loses everything that it wrote during the

@@ -8,6 +8,8 @@ import { scenario, type Scenario } from './scenario.ts';
 import ambush from '../scenarios/ambush.ts';
 import briefLeaders from '../scenarios/brief-leaders.ts';
 import cascade from '../scenarios/cascade.ts';
+import compactionDrill from '../scenarios/compaction-drill.ts';
+import recoveryDrill from '../scenarios/recovery-drill.ts';
 import formerMembers from '../scenarios/former-members.ts';
 import longOutage from '../scenarios/long-outage.ts';
 import deafLeader from '../scenarios/deaf-leader.ts';
@@ -40,9 +42,8 @@ const threeNodeScenarios = [
 ];
 for (const fault of threeNodeScenarios)
   faultConformance(fault, async () => memoryTestbed(3), { capabilities });
-faultConformance(stalledRestart, async () => memoryTestbed(3), {
-  capabilities: new Set([...capabilities, 'disk']),
-});
+for (const fault of [stalledRestart, recoveryDrill, compactionDrill])
+  faultConformance(fault, async () => memoryTestbed(3), { capabilities: new Set([...capabilities, 'disk']) });
 for (const fault of [zombieLeader, shiftingMajorities, shiftingMembers, formerMembers])
   faultConformance(fault, async () => memoryTestbed(5), { capabilities });
 

@@ -17,12 +17,12 @@ const FAILED_READ_MS = 200;
 const FAILING_READS = [0.1, 0.3, 0.5] as const;
 
 /**
- * Returns the steps that make the disks of nodes fail or hang. Except for `delaySyncs`, each step is over when its
- * promise resolves.
+ * Returns the steps that make the disks of nodes fail or hang. Except for `breakDisk` and `delaySyncs`, each step is
+ * over when its promise resolves.
  */
 export function diskSteps(
   state: ScenarioState,
-): Pick<ScenarioCluster, 'failDisk' | 'failRecovery' | 'stallSyncs' | 'delaySyncs'> {
+): Pick<ScenarioCluster, 'failDisk' | 'failRecovery' | 'breakDisk' | 'stallSyncs' | 'delaySyncs'> {
   const { random } = state.context;
   return {
     failDisk(node, ms) {
@@ -34,9 +34,29 @@ export function diskSteps(
     },
     failRecovery: (node, ms) =>
       failDisk(state, node, 'read', { error: 'EIO', share: random.pick(FAILING_READS) }, ms),
+    breakDisk: (node, operation, trouble) => breakDisk(state, node, operation, trouble),
     stallSyncs: (nodes, ms) => stallSyncs(state, nodes, ms),
     delaySyncs: (nodes, ms) => delaySyncs(state, nodes, ms),
   };
+}
+
+async function breakDisk(
+  state: ScenarioState,
+  node: Node,
+  operation: DiskOperation,
+  trouble: DiskFault,
+): Promise<Undo> {
+  await diskOf(node).setFault(operation, trouble);
+  if (operation === 'allocate') noteStep(state, 'disk-full', [node], 'disk-full');
+  else noteStep(state, `disk-error for ${operation}s on`, [node], 'disk-error');
+  const repair = async (): Promise<void> => {
+    if (!state.effects.has(repair)) return;
+    await diskOf(node).setFault(operation, {});
+    state.effects.delete(repair);
+    noteStep(state, 'repair the disk of', [node]);
+  };
+  state.effects.set(repair, repair);
+  return repair;
 }
 
 async function failDisk(
@@ -47,9 +67,7 @@ async function failDisk(
   ms: number,
 ): Promise<void> {
   const disk = diskOf(node);
-  await disk.setFault(operation, trouble);
-  if (operation === 'allocate') noteStep(state, 'disk-full', [node], 'disk-full');
-  else noteStep(state, `disk-error for ${operation}s on`, [node], 'disk-error');
+  const repair = await breakDisk(state, node, operation, trouble);
   try {
     if (operation === 'read') {
       await node.start();
@@ -59,8 +77,7 @@ async function failDisk(
     const withinMs = operation === 'read' ? FAILED_READ_MS : FAILED_CALL_MS;
     if (await until(state, 'a failed call', hasFailed, withinMs).catch(orGiveUp)) await sleep(state, ms);
   } finally {
-    await disk.setFault(operation, {});
-    noteStep(state, 'repair the disk of', [node]);
+    await repair();
   }
 }
 
