@@ -70,7 +70,9 @@ test('a swarm of Node programs begins with both drills under a light load, and a
     const drillsOf = async (system: string) =>
       (await Promise.all(first.map((options) => prepare(system, options)))).flatMap(({ plan }, index) => {
         const fault = plan.faults[0]?.fault ?? '';
-        return fault.endsWith('-drill') && (plan.phases[0]?.perSecond ?? Infinity) <= 15 ? `${index} ${fault}` : [];
+        return fault.endsWith('-drill') && (plan.phases[0]?.perSecond ?? Infinity) <= 15
+          ? `${index} ${fault}`
+          : [];
       });
     for (const system of [STORE, TOYKV])
       expect(await drillsOf(system)).toEqual([

@@ -182,7 +182,9 @@ async function dealTest(
     given.nodes ??
     (hasFixedSize ? undefined : Math.max(minNodes, dealer.pick('nodes', shape.nodes, random.fork('nodes'))));
   const drawnRate = shape.rates && random.fork('rate').pick(shape.rates);
-  const rate = shape.isFrugal ? Math.min(system.rate ?? Infinity, drawnRate ?? Infinity) : (system.rate ?? drawnRate);
+  const rate = shape.isFrugal
+    ? Math.min(system.rate ?? Infinity, drawnRate ?? Infinity)
+    : (system.rate ?? drawnRate);
   const size = nodes ?? system.size ?? defaultNodes;
   const clients =
     target === 'real' && size === 1 && hasTransactions(definitionOf(system, workload))

@@ -45,7 +45,7 @@ export class Drill {
   /** The nodes without which the system has stopped working. They are not kept down again. */
   readonly #needed = new Set<Node>();
   /** Restarts run in the background, because a node may need the others in order to become ready. */
-  readonly #starting = new Set<Promise<unknown>>();
+  readonly #starting = new Map<Node, Promise<unknown>>();
 
   constructor(cluster: ScenarioCluster) {
     this.#cluster = cluster;
@@ -196,13 +196,10 @@ export class Drill {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    // Start all nodes at once, because each may be waiting for the others.
-    await Promise.allSettled([
-      ...this.#starting,
-      ...(this.#starting.size > 0 ? this.#endAbsences() : this.#cluster.nodes).map((node) =>
-        this.#cluster.restart(node),
-      ),
-    ]);
+    // Start all dead nodes at once, because each may be waiting for the others.
+    for (const node of this.#cluster.nodes)
+      if (!this.#starting.has(node) && (await node.state()) === 'dead') this.#start(node);
+    await Promise.all(this.#starting.values());
   }
 
   get #resumeMs(): number {
@@ -227,7 +224,9 @@ export class Drill {
   #chooseAbsent(spared: readonly (Node | undefined)[]): void {
     const { nodes, random, clients } = this.#cluster;
     if (!this.#happens(SHARES.bareMajority)) return;
-    const candidates = random.shuffle(nodes).filter((node) => !spared.includes(node) && !this.#needed.has(node));
+    const candidates = random
+      .shuffle(nodes)
+      .filter((node) => !spared.includes(node) && !this.#needed.has(node));
     for (const node of candidates.slice(0, nodes.length - majorityOf(nodes.length)))
       this.#absent.set(node, clients.pause([node]));
   }
@@ -247,14 +246,12 @@ export class Drill {
 
   async #bringBack(): Promise<void> {
     for (const node of this.#endAbsences()) this.#start(node);
-    await Promise.all(this.#starting);
+    await Promise.all(this.#starting.values());
   }
 
   /** Starts a node in the background. If the node fails to start, it is retried when the scenario ends. */
   #start(node: Node): void {
-    const started: Promise<unknown> = Promise.allSettled([this.#cluster.restart(node)]).then(() =>
-      this.#starting.delete(started),
-    );
-    this.#starting.add(started);
+    const started = Promise.allSettled([this.#cluster.restart(node)]).then(() => this.#starting.delete(node));
+    this.#starting.set(node, started);
   }
 }

@@ -1,5 +1,13 @@
 import type { ClientControl, EventKind, FaultContext, ScenarioContext } from '../../harness/fault.ts';
-import type { ClockName, DiskFault, DiskOperation, Link, Node, NodeActivity, Skew } from '../../harness/runtime.ts';
+import type {
+  ClockName,
+  DiskFault,
+  DiskOperation,
+  Link,
+  Node,
+  NodeActivity,
+  Skew,
+} from '../../harness/runtime.ts';
 import type { MemberRole } from '../../harness/system.ts';
 import type { LateKinds } from './late-messages.ts';
 import type { PowerLoss } from './power-loss.ts';

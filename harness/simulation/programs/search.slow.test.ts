@@ -31,7 +31,8 @@ async function runAll(tests: readonly TestOptions[]): Promise<readonly Run[]> {
 
 test('a correct server passes, although scenarios cut its power and break its disk', async () => {
   const scenarios = testsOf().filter(
-    ({ role, roleForPrograms, seed = 0 }) => (roleForPrograms ?? role ?? drawRole(seed, 'programs')).faults === 'scenario',
+    ({ role, roleForPrograms, seed = 0 }) =>
+      (roleForPrograms ?? role ?? drawRole(seed, 'programs')).faults === 'scenario',
   );
   const runs = await runAll(scenarios.slice(0, 10));
   expect(runs.map(({ result }) => result.verdict)).not.toContain('violation');
