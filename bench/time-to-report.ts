@@ -2,7 +2,7 @@
  * Measures how soon a swarm reports a violation in a Node program, compared with an earlier version of Labrys:
  * `npm run bench -- time-to-report [COMMIT] [CASE...]`. The cases are `example`, `store` and `shrink`. The case
  * `shrink` works only together with `example`. Both versions test the same files, which are taken from the earlier
- * version.
+ * version, and they shrink the same run.
  *
  * The output shows the wall time, which is meaningful only on an idle machine, and the CPU time. The CPU time includes
  * every child process that the command waited for. The benchmark needs Linux.
@@ -96,9 +96,9 @@ async function runSwarm(version: Version, name: keyof typeof SWARMS) {
 }
 
 function shrink(version: Version): Times {
-  // Each version of Labrys shrinks the failing run that it recorded itself, because the same seed may produce different
-  // histories in the two versions.
-  const [plan = ''] = globSync(`${version}-example/*/plan.json`, { cwd });
+  // Both versions shrink the run that the earlier version recorded, because their swarms find the bug in different
+  // tests.
+  const [plan = ''] = globSync('earlier-example/*/plan.json', { cwd });
   const words = ['shrink', join(plan, '..'), '--results', `${version}-shrunk`];
   const began = performance.now();
   const { status, output, seconds } = timeCommand([process.execPath, binOf(version), ...words], { cwd });

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { reduce, type Reduced } from './reduce.ts';
+import { memoized, reduce, type Reduced } from './reduce.ts';
 
 const upTo = (n: number): readonly number[] => Array.from({ length: n }, (_, number) => number);
 const size = ({ faults, operations, clients }: Reduced): number =>
@@ -32,7 +32,10 @@ test('a reduced run still shows the violation, no fault or operation can be omit
         expect(await shows({ ...least, operations: least.operations.filter((one) => one !== omitted) })).toBe(
           false,
         );
-      expect(await reduce(all, needed.operations, shows)).toEqual(least);
+      const tried: string[] = [];
+      const once = memoized((reduced) => (tried.push(JSON.stringify(reduced)), shows(reduced)));
+      expect(await reduce(all, needed.operations, once)).toEqual(least);
+      expect(tried).toEqual([...new Set(tried)]);
     }),
     { numRuns: 30 },
   );

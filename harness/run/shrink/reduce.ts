@@ -14,6 +14,26 @@ export interface Reduced {
 export type Shows = (reduced: Reduced) => Promise<boolean>;
 
 /**
+ * Returns a version of `shows` that runs each reduced test only once. {@link reduce} asks about some tests repeatedly,
+ * because it makes passes until nothing more can be removed.
+ */
+export function memoized(shows: Shows): Shows {
+  const outcomes = new Map<string, boolean>();
+  return async (reduced) => {
+    const key = JSON.stringify([reduced.faults, reduced.operations, reduced.clients]);
+    const outcome = outcomes.get(key) ?? (await shows(reduced));
+    outcomes.set(key, outcome);
+    return outcome;
+  };
+}
+
+/** Removes the operations that follow the last operation of the counterexample, whose operations are `suspects`. */
+export function untilViolation(run: Reduced, suspects: readonly number[]): Reduced {
+  const last = Math.max(-1, ...suspects);
+  return { ...run, operations: run.operations.filter((number) => number <= last) };
+}
+
+/**
  * Finds the fewest faults, operations and clients that still reproduce a violation. No single fault or operation can be
  * removed from the result. The result is deterministic as long as `shows` is.
  *
@@ -36,17 +56,22 @@ export async function reduce(
     onProgress(next);
     return true;
   };
-  const last = Math.max(-1, ...suspects);
-  const first = current.operations.filter((number) => number <= last);
-  if (first.length < current.operations.length) await attempt({ operations: first });
+  const trySuspects = async (): Promise<void> => {
+    if (suspects.length < current.operations.length) await attempt({ operations: suspects });
+  };
+  const beginning = untilViolation(run, suspects);
+  if (beginning.operations.length < run.operations.length) await attempt(beginning);
   for (let before: Reduced | undefined; before !== current;) {
     before = current;
     // Reduce the number of clients first. Doing so reassigns operations to different clients, and the violation is most
     // likely to survive the reassignment while the run still has many operations.
     for (let clients = 1; clients < current.clients; clients = Math.ceil(clients * 1.2))
       if (await attempt({ clients })) break;
+    // If the counterexample's operations suffice, all the attempts to remove faults run almost without load. If they do
+    // not, they may suffice once fewer faults interfere with them.
+    await trySuspects();
     await minimize(current.faults, (faults) => attempt({ faults }));
-    if (suspects.length < current.operations.length) await attempt({ operations: suspects });
+    await trySuspects();
     await minimize(current.operations, (operations) => attempt({ operations }));
   }
   return current;

@@ -9,7 +9,7 @@ import { prepare } from '../../plan/prepare.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { leaves } from '../../record/leaves.ts';
 import type { Result } from '../../record/result.ts';
-import { formatCount, plural } from '../../report/format.ts';
+import { plural } from '../../report/format.ts';
 import { readRun } from '../../report/run-files.ts';
 import { interrupts, type Interrupts } from '../../support/interrupt.ts';
 import type { Judged } from '../check-run.ts';
@@ -19,7 +19,7 @@ import { recordConfirmed } from '../record-test.ts';
 import { recordedTest } from '../recorded-test.ts';
 import type { Print } from '../store.ts';
 import { ThreadPolicy } from '../thread-policy.ts';
-import { reduce, type Reduced } from './reduce.ts';
+import { memoized, reduce, untilViolation, type Reduced } from './reduce.ts';
 import { phaseAnnotation } from '../../record/annotations.ts';
 
 const REAL_BUDGET_MS = 30 * 60_000;
@@ -59,7 +59,7 @@ export async function shrinkRun(
   const violates = isSimulated
     ? simulated(checker, threads)
     : repeated(checker, interrupted, isOver, isExact ? 1 : undefined);
-  const shows = async (reduced: Reduced): Promise<boolean> => {
+  const attempt = async (reduced: Reduced): Promise<boolean> => {
     if (isOver()) return false;
     runs++;
     return violates(reducedTest(test, reduced));
@@ -72,7 +72,11 @@ export async function shrinkRun(
    * it.
    */
   const search = async (): Promise<Test | undefined> => {
-    if (!isExact && !(await shows(all))) return undefined;
+    const shows = memoized(attempt);
+    // The full test is the most expensive one, and a simulation can skip it if its beginning shows the violation. Real
+    // nodes must run it first, to measure how often the violation appears.
+    const isShown = isExact || (isSimulated && (await shows(untilViolation(all, suspects))));
+    if (!isShown && !(await shows(all))) return undefined;
     const least = await reduce(all, suspects, shows, (reduced) => print(`${runs}: ${describe(reduced)}`));
     print(`${describe(all)} → ${describe(least)}, after ${plural(runs, 'run')}`);
     return isExact && least === all ? test : reducedTest(test, least);
@@ -101,7 +105,7 @@ export async function shrinkRun(
 }
 
 const describe = ({ faults, operations, clients }: Reduced): string =>
-  `${plural(faults.length, 'fault')}, ${plural(clients, 'client')}, ${formatCount(operations.length)} operations`;
+  `${plural(faults.length, 'fault')}, ${plural(clients, 'client')}, ${plural(operations.length, 'operation')}`;
 
 const reducedTest = ({ system, options }: Test, { faults, operations, clients }: Reduced): Test => ({
   system,
