@@ -83,7 +83,7 @@ test('a missing sync shows after a power failure, not after a kill, and the node
   expect(read('nodes/n1/data/log')).toMatch(/^(\ns\d\/\d+;)+$/);
 });
 
-test('a correct program is not accused, and every fault of disks is confirmed', async () => {
+test('a correct program has no violation, and every disk fault is confirmed', async () => {
   using folder = scratch();
   const faults = 'power-failure,torn-writes,lost-names,slow-disk,restart';
   const { result } = await simulate(folder.path, log, '--time', '30s', '--rate', '10', '--nemesis', faults);
@@ -235,7 +235,7 @@ test('if the beginning differs when it is repeated, the first lines say so', asy
 });
 
 test.each([
-  ['child-process', /n1 uses child processes.* It does so at log-server.mjs:\d+/],
+  ['child-process', /n1 uses child processes.* The call comes from log-server.mjs:\d+/],
   ['no-await', /add returned before the system could have responded/],
   ['uncaught-error', /clients exited with an uncaught error: SyntaxError/],
 ])('a run with the mistake %s has no verdict, and says why', async (bug, sentence) => {

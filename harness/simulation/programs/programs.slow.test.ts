@@ -28,7 +28,7 @@ test('clocks, random numbers and the machine depend on the seed only', async () 
   expect(machine).toEqual(['n1', '/simulated/tmp', '/simulated/data']);
 });
 
-describe('a thread is used for another life', () => {
+describe('a thread is reused for another incarnation', () => {
   /**
    * Runs the program in two separate simulations, restarting it once in each. Returns the output of each simulation.
    */

@@ -36,7 +36,7 @@ test('a refusal names the package and the line that asked, the reason, and what 
     }),
   ).toEqual([
     'n1 uses fs.watch or fs.watchFile (fs_event_wrap.FSEvent). This cannot be simulated, because the simulated disk does not report changes. ' +
-      'The package @acme/watch 4.5.6 does so at node_modules/config/node_modules/@acme/watch/index.js:2, called from main.mjs:3 through config 1.2.3',
+      'The call comes from the package @acme/watch 4.5.6 at node_modules/config/node_modules/@acme/watch/index.js:2, called from main.mjs:3 through config 1.2.3',
     'Turn off file watching in the program’s configuration.',
   ]);
 });
@@ -51,7 +51,7 @@ test('an add-on belongs to the package that contains it, not to the one that loa
       'node_modules/loader/index.js': 'module.exports = (file) => require(file);',
     }),
   ).toEqual([
-    expect.stringMatching(/hash.node.*The package bcrypt 6.0.0 does so at node_modules.bcrypt.index.js:1$/),
+    expect.stringMatching(/hash.node.*The call comes from the package bcrypt 6.0.0 at node_modules.bcrypt.index.js:1$/),
     expect.stringContaining("replacedPackages: { bcrypt: 'bcryptjs' }"),
   ]);
 });
@@ -60,7 +60,7 @@ test('a stream to a file outside of the disk is refused where it is created', as
   const [message] = await refusalOf({
     'main.mjs': `import fs from 'fs';\nfs.createWriteStream('/var/log/app');`,
   });
-  expect(message).toMatch(/for writing .\/var\/log\/app.*It does so at main.mjs:2$/);
+  expect(message).toMatch(/for writing .\/var\/log\/app.*The call comes from main.mjs:2$/);
 });
 
 test('a replacement that is not installed is named', async () => {
