@@ -3,24 +3,24 @@
  * `npm run bench -- replicated-server [TESTS] [CHECKOUT...]`. Each CHECKOUT is a directory that holds another version
  * of Labrys. All versions run the same tests in reused threads, and the tests must pass.
  *
- * Two baselines provide the lower bound. They replay only the successful operations of the tests, one at a time, on
- * plain Node, without faults, restarts, simulation or checking. The first gives each node its own thread, as the
- * simulation does. The second runs all nodes in one thread, where they share Node's compiled code but also their
- * globals.
+ * Two baselines provide the lower bound. They replay the operations of the tests, one at a time, on plain Node, without
+ * simulation or checking. Every test starts its nodes with empty data directories. A node is stopped when the history
+ * shows that it refused a connection, and is restarted for its next successful operation. Partitions and operations
+ * that failed in other ways are left out. The first baseline gives each node its own thread, as the simulation does.
+ * The second runs all nodes in one thread, where they share Node's compiled code but also their globals.
  *
  * Each version and baseline runs in its own process. They take turns after every test, so that a busy machine slows
  * them all equally.
  */
 import { strict as assert } from 'node:assert';
 import { createHash } from 'node:crypto';
-import { cpSync, mkdtempSync } from 'node:fs';
+import { mkdtempSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
-import { Worker } from 'node:worker_threads';
 import type { Operation } from 'knossos-js';
 import type * as preparing from '../harness/plan/prepare.ts';
 import type * as running from '../harness/run/run-test.ts';
+import { inOwnThread, inThisThread, type Control } from './plain-nodes.ts';
 import { freePort, serveTurns, Subjects, type Measured } from './take-turns.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -37,19 +37,19 @@ const FAULTS = Array.from({ length: 7 }, (_, number) => ({
   durationMs: 500,
 }));
 
-type Request = Pick<Operation, 'node' | 'f' | 'key' | 'input'>;
+type Request = Pick<Operation, 'node' | 'f' | 'key' | 'input' | 'outcome'>;
 
 interface Test {
   readonly seed: number;
   /**
-   * The operations that succeeded when the current version of Labrys ran this test. They are replayed on plain Node to
-   * get a lower bound on the CPU time.
+   * The operations that succeeded or were refused when the current version of Labrys ran this test. They are replayed
+   * on plain Node to get a lower bound on the CPU time.
    */
   readonly requests: readonly Request[];
 }
 
 interface Outcome {
-  /** The operations that succeeded in the test. */
+  /** The operations that succeeded in the test, or whose connections were refused. */
   readonly requests: readonly Request[];
   readonly hash?: string;
 }
@@ -72,53 +72,66 @@ async function simulate(checkout: string, { seed }: Test): Promise<Outcome> {
   const test = { ...prepared, plan: { ...prepared.plan, faults: FAULTS } };
   const { result, history, source } = await runTest(test, { environment, needsMap: false });
   assert.equal(result.verdict, 'pass', result.sentence);
-  const requests = [...history].filter(({ outcome }) => outcome === 'ok');
+  const requests = [...history].filter(
+    ({ outcome, error }) => outcome === 'ok' || error?.includes('ECONNREFUSED'),
+  );
   return { requests, hash: createHash('sha256').update(source).digest('hex') };
 }
 
-/** Starts the nodes on this machine, and returns their URLs. */
-async function startNodes(hasThreads: boolean): Promise<readonly string[]> {
+let controls: readonly Control[] | undefined;
+
+/** Starts the nodes on this machine, and returns their URLs and the functions that start and stop them. */
+async function startNodes(hasThreads: boolean) {
+  controls ??= NODES.map(() => (hasThreads ? inOwnThread() : inThisThread));
   const addresses: string[] = [];
   for (const _ of NODES) addresses.push(`127.0.0.1:${await freePort()}`);
-  for (const address of addresses) {
-    // Each node gets its own copy of the source files, so that it loads its own instances of the modules.
-    const DATA = mkdtempSync(resolve('node-'));
-    cpSync(server, DATA, { recursive: true });
-    const [HOST, PORT] = address.split(':');
-    const env = { DATA, HOST, PORT, PEERS: addresses.filter((other) => other !== address).join() };
-    const main = pathToFileURL(join(DATA, 'server.mjs'));
-    if (hasThreads) new Worker(main, { env }).unref();
-    else {
-      Object.assign(process.env, env);
-      await import(main.href);
-    }
-    const isReady = (): Promise<boolean> =>
-      fetch(`http://${address}/health`).then(
-        ({ ok }) => ok,
-        () => false,
-      );
-    while (!(await isReady())) await sleep(200);
-  }
-  return addresses.map((address) => `http://${address}`);
+  const nodes = controls.map((control, i) => {
+    const [HOST = '', PORT = ''] = addresses[i]?.split(':') ?? [];
+    const variables = {
+      DATA: mkdtempSync(resolve('data-')),
+      HOST,
+      PORT,
+      PEERS: addresses.toSpliced(i, 1).join(),
+    };
+    return {
+      url: `http://${addresses[i]}`,
+      start: () => control('start', variables),
+      stop: () => control('stop', variables),
+    };
+  });
+  for (const node of nodes) await node.start();
+  return nodes;
 }
 
-let started: Promise<readonly string[]> | undefined;
 const METHODS: Readonly<Record<string, string>> = { read: 'GET', write: 'PUT', delete: 'DELETE' };
 
-async function replay(hasThreads: boolean, { seed, requests }: Test): Promise<Outcome> {
-  const urls = await (started ??= startNodes(hasThreads));
+async function replay(hasThreads: boolean, { requests }: Test): Promise<Outcome> {
+  const nodes = await startNodes(hasThreads);
   const values = new Map<unknown, unknown>();
-  for (const { node = '', f, key, input = null } of requests) {
-    const reply = await fetch(`${urls[NODES.indexOf(node)]}/keys/${seed}-${key}`, {
+  let stopped: (typeof nodes)[number] | undefined;
+  for (const { node: name = '', f, key, input = null, outcome } of requests) {
+    const node = nodes[NODES.indexOf(name)] as (typeof nodes)[number];
+    const toStop = outcome !== 'ok' ? node : stopped === node ? undefined : stopped;
+    if (toStop !== stopped) {
+      await stopped?.start();
+      await (stopped = toStop)?.stop();
+    }
+    const replying = fetch(`${node.url}/keys/${key}`, {
       method: METHODS[f] as string,
       body: f === 'write' ? JSON.stringify(input) : null,
       signal: new AbortController().signal,
     });
+    if (outcome !== 'ok') {
+      await assert.rejects(replying);
+      continue;
+    }
+    const reply = await replying;
     const text = await reply.text();
     // On a busy machine, a write may time out between the nodes. The value of its key is unknown from then on.
     if (f !== 'read') values.set(key, reply.ok && values.get(key) !== UNKNOWN ? input : UNKNOWN);
     else if (reply.ok && values.get(key) !== UNKNOWN) assert.equal(JSON.parse(text), values.get(key) ?? null);
   }
+  for (const node of nodes) await node.stop();
   return { requests };
 }
 
@@ -129,8 +142,12 @@ async function compare(tests: number, names: readonly string[]): Promise<void> {
   const [own = []] = subjects.runs;
   for (let i = 0; i < tests; i++)
     await subjects.takeTurns(() => ({ seed: i + 1, requests: own[i]?.outcome.requests ?? [] }));
-  const operations = own.reduce((sum, { outcome }) => sum + outcome.requests.length, 0) / tests;
-  console.log(`A test has ${operations.toFixed(0)} successful operations and ${FAULTS.length} faults.`);
+  const byOutcome = Object.groupBy(
+    own.flatMap(({ outcome }) => outcome.requests),
+    ({ outcome }) => (outcome === 'ok' ? 'successful' : 'refused'),
+  );
+  const counts = Object.entries(byOutcome).map(([kind, all]) => `${(all.length / tests).toFixed(0)} ${kind}`);
+  console.log(`A test has ${counts.join(' and ')} operations, and ${FAULTS.length} faults.`);
   const total = (runs: readonly Measured<Outcome>[]): number =>
     runs.reduce((sum, { user, system }) => sum + user + system, 0);
   for (const [i, runs] of subjects.runs.entries()) {

@@ -51,7 +51,9 @@ test('an add-on belongs to the package that contains it, not to the one that loa
       'node_modules/loader/index.js': 'module.exports = (file) => require(file);',
     }),
   ).toEqual([
-    expect.stringMatching(/hash.node.*The call comes from the package bcrypt 6.0.0 at node_modules.bcrypt.index.js:1$/),
+    expect.stringMatching(
+      /hash.node.*The call comes from the package bcrypt 6.0.0 at node_modules.bcrypt.index.js:1$/,
+    ),
     expect.stringContaining("replacedPackages: { bcrypt: 'bcryptjs' }"),
   ]);
 });

@@ -56,7 +56,8 @@ export function refusal(
   const through = outer && outer.name !== inner?.name ? ` through ${outer.withVersion}` : '';
   const origin = own > 0 ? `, called from ${places[own]}${through}` : '';
   const where =
-    asking && `. The call comes from ${inner ? `the package ${inner.withVersion} at ` : ''}${asking}${origin}`;
+    asking &&
+    `. The call comes from ${inner ? `the package ${inner.withVersion} at ` : ''}${asking}${origin}`;
   const other = WITHOUT_ADD_ON.get(owner?.name ?? '');
   const text = `${node} uses ${what}${detail && ` (${detail})`}. This cannot be simulated, because ${why}${where ?? ''}`;
   return new EnvironmentError(shorten(text), {
