@@ -6,9 +6,14 @@ import type { Judged } from '../check-run.ts';
 import { runTest } from '../run-test.ts';
 import { shrinkRun } from './shrink-run.ts';
 
-async function shrunk(system: string, options: TestOptions, results: string): Promise<Judged> {
+async function shrunk(
+  system: string,
+  options: TestOptions,
+  results: string,
+  budget?: number,
+): Promise<Judged> {
   const { folder = '' } = await runTest(await prepare(system, { runtime: 'sim', ...options }), { results });
-  return shrinkRun({ folder, results }, () => {});
+  return shrinkRun({ folder, results, budget }, () => {});
 }
 
 test('a simulated run is reduced to a few operations, always to the same', async () => {
@@ -18,6 +23,12 @@ test('a simulated run is reduced to a few operations, always to the same', async
   expect(result.counterexample?.checker).toBe('linearizable');
   expect(plan.phases[0]?.operations?.length).toBeLessThan(5);
   expect((await shrunk('nwr', options, results.path)).plan.reproduce).toBe(plan.reproduce);
+});
+
+test('without time for any reduction, the violation is still recorded', async () => {
+  using results = scratch();
+  const options = { options: { r: 1, w: 1 }, with: { keys: 2 }, clients: 6, time: 1000, rate: 100, seed: 1 };
+  expect((await shrunk('nwr', options, results.path, 0)).result.verdict).toBe('violation');
 });
 
 test('a violation that only the nodes show is seen while a run is shrunk', async () => {

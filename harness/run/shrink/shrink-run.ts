@@ -60,7 +60,8 @@ export async function shrinkRun(
     ? simulated(checker, threads)
     : repeated(checker, interrupted, isOver, isExact ? 1 : undefined);
   const attempt = async (reduced: Reduced): Promise<boolean> => {
-    if (isOver()) return false;
+    // Run the full test even if the time is up, because we would otherwise claim that the violation did not recur.
+    if (isOver() && reduced !== all) return false;
     runs++;
     return violates(reducedTest(test, reduced));
   };
@@ -76,7 +77,7 @@ export async function shrinkRun(
     // The full test is the most expensive one, and a simulation can skip it if its beginning shows the violation. Real
     // nodes must run it first, to measure how often the violation appears.
     const isShown = isExact || (isSimulated && (await shows(untilViolation(all, suspects))));
-    if (!isShown && !(await shows(all))) return undefined;
+    if (!isShown && !(await attempt(all))) return undefined;
     const least = await reduce(all, suspects, shows, (reduced) => print(`${runs}: ${describe(reduced)}`));
     print(`${describe(all)} → ${describe(least)}, after ${plural(runs, 'run')}`);
     return isExact && least === all ? test : reducedTest(test, least);
