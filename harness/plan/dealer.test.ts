@@ -58,7 +58,11 @@ test('two settings with two values each are combined in every way within four te
     [0, 1],
     [0, 1],
   ];
-  fc.assert(fc.property(fc.nat(), (seed) => missingPairs(lists, deal(lists, 4, seed)) === 0));
+  fc.assert(
+    fc.property(fc.nat(), (seed) => {
+      expect(missingPairs(lists, deal(lists, 4, seed))).toBe(0);
+    }),
+  );
 });
 
 test('ten tests miss less than half as many pairs of values as ten independent tests do', () => {

@@ -35,6 +35,8 @@ const PublishedBug = v.strictObject({
   arguments: v.string(),
   /** The kinds of anomaly that identify the bug. A run has found the bug if it reports one of them. */
   shows: v.array(v.string()),
+  /** The kinds of anomaly that this bug cannot cause. A run that reports one of them has found a different bug. */
+  excludes: v.optional(v.array(v.string())),
   /** Complete sentences that the page prints with the command, such as what triggers the bug. */
   note: v.optional(v.string()),
   /** Why Labrys does not find the bug, in complete sentences. The nightly configuration omits a bug with this field. */
@@ -67,9 +69,11 @@ export const anomaliesIn = ({ checks = [] }: Partial<Result>): readonly string[]
   ),
 ];
 
-export function outcomeOf({ shows }: PublishedBug, result: Result): Run['outcome'] {
+export function outcomeOf({ shows, excludes = [] }: PublishedBug, result: Result): Run['outcome'] {
   if (result.verdict !== 'violation') return result.verdict;
-  return anomaliesIn(result).some((kind) => shows.includes(kind)) ? 'found' : 'other violation';
+  const hasAnyOf = (kinds: readonly string[]): boolean =>
+    anomaliesIn(result).some((kind) => kinds.includes(kind));
+  return hasAnyOf(shows) && !hasAnyOf(excludes) ? 'found' : 'other violation';
 }
 
 /** Returns the record of a run for one bug. */
