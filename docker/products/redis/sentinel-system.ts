@@ -1,5 +1,5 @@
 import { type Leader, type SystemContext, defineSystem, type Node, type System } from 'labrys';
-import type { DebianVersions } from '../debian-image.ts';
+import type { CondaVersions } from '../conda-versions.ts';
 import { tokensOption } from '../session-tokens.ts';
 import { redisClients } from './clients.ts';
 import { replicationOptions, sentinelConfig, serverConfig } from './config.ts';
@@ -13,7 +13,7 @@ import { offsetsClient } from './sessions.ts';
  *
  * @param name the name of the system, which is also the prefix of its programs: `redis` for `redis-server`
  */
-export const sentinelSystem = (name: 'redis' | 'valkey', about: string, versions: DebianVersions): System =>
+export const sentinelSystem = (name: 'redis' | 'valkey', about: string, versions: Pick<CondaVersions, 'option' | 'recipeOf'>): System =>
   defineSystem({
     name,
     about,
@@ -54,7 +54,7 @@ export const sentinelSystem = (name: 'redis' | 'valkey', about: string, versions
             first === self ? server : `${server}replicaof ${first?.address('redis').replace(':', ' ')}\n`,
           'sentinel.conf': sentinelConfig(self, members),
         },
-        ...versions.imageOf(settings.options),
+        ...versions.recipeOf(settings),
       };
     },
     /**
