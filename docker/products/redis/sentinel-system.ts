@@ -13,7 +13,11 @@ import { offsetsClient } from './sessions.ts';
  *
  * @param name the name of the system, which is also the prefix of its programs: `redis` for `redis-server`
  */
-export const sentinelSystem = (name: 'redis' | 'valkey', about: string, versions: Pick<CondaVersions, 'option' | 'recipeOf'>): System =>
+export const sentinelSystem = (
+  name: 'redis' | 'valkey',
+  about: string,
+  versions: Pick<CondaVersions, 'option' | 'recipeOf'>,
+): System =>
   defineSystem({
     name,
     about,
