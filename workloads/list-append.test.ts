@@ -83,3 +83,19 @@ test('with very many keys, the final phase reads each key once on every node, ev
     expect(read.filter((key) => used.has(key)).toSorted()).toEqual([...used].toSorted());
   }
 });
+
+test.each([
+  ['strong-session-serializable', true],
+  ['causal', true],
+  ['strict-serializable', false],
+] as const)('with very many keys and %s, each process makes its own final reads: %s', (model, isOwn) => {
+  const options = { ...workload.defaults, perKey: 2 };
+  const main = generatorOf(workload.main(options, seeded(1)));
+  const store = lists();
+  simulate(main, store, settings);
+  const final = simulate(workload.final?.(options, seeded(1), main, [model]) ?? [], store, settings);
+  const reads = final.filter(
+    ({ type, value }) => type === 'ok' && (value as readonly MicroOperation[]).some(([, key]) => key === 'x100'),
+  );
+  expect(reads.length > 3).toBe(isOwn);
+});

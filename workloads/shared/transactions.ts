@@ -7,6 +7,7 @@ import {
   type History,
   type Level,
   type MicroOperation,
+  modelImplies,
 } from 'knossos-js';
 import type { Random } from '../../harness/random.ts';
 import type { Invocation, OperationGenerator, Source, Turn, Workload } from '../../harness/workload.ts';
@@ -54,6 +55,7 @@ const KEYS_PER_READ = 4;
  * with short-lived keys would have more final reads than other transactions.
  */
 const MANY_KEYS = 400;
+const SESSION_GUARANTEES = ['read-your-writes', 'monotonic-reads'] as const;
 
 export function transactions(kind: TransactionKind): Workload<TransactionOps, TransactionOptions> {
   const { name, about, write } = kind;
@@ -87,8 +89,10 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
     main: (options, random) => new Transactions(write, options, random),
     final({ keys, within }, _, main, models) {
       const created = main instanceof Transactions ? main.keys.created : undefined;
-      const reads =
-        created !== undefined && created > MANY_KEYS ? readsPerNode(created) : finalReads(keys, created);
+      // Under a session guarantee without real-time order, a read can be wrong for one process and right for the others.
+      const isPerSession =
+        models && ignoreRealTime(models) && models.some((model) => SESSION_GUARANTEES.some((one) => modelImplies(model, one)));
+      const reads = created !== undefined && created > MANY_KEYS && !isPerSession ? readsPerNode(created) : finalReads(keys, created);
       return models && ignoreRealTime(models) ? withLastWrite(reads, lastWrite, within) : reads;
     },
     finalWaitMs: ({ within }) => within,
