@@ -159,7 +159,9 @@ const MAX_FIRST = 10;
  */
 function repeated(checker: string, interrupted: Interrupts, isOver: () => boolean, tries?: number): Violates {
   return async (test) => {
-    for (let n = 1; n <= (tries ?? MAX_FIRST) && !isOver(); n++) {
+    for (let n = 1; n <= (tries ?? MAX_FIRST); n++) {
+      // The caller decides whether there is time for the first run.
+      if (n === 1 ? interrupted.stop.aborted : isOver()) break;
       await using scratch = await registerRun({ run: 'labrys-shrink', folders: [] });
       const judged = await inChild(test, join(scratch.folder, 'results'), interrupted).catch(
         (error: unknown) => {
