@@ -95,7 +95,8 @@ test.each([
   simulate(main, store, settings);
   const final = simulate(workload.final?.(options, seeded(1), main, [model]) ?? [], store, settings);
   const reads = final.filter(
-    ({ type, value }) => type === 'ok' && (value as readonly MicroOperation[]).some(([, key]) => key === 'x100'),
+    ({ type, value }) =>
+      type === 'ok' && (value as readonly MicroOperation[]).some(([, key]) => key === 'x100'),
   );
   expect(reads.length > 3).toBe(isOwn);
 });

@@ -133,7 +133,9 @@ test('a real swarm runs maintenance commands beside other faults, and always on 
     let count = 0;
     for (let seed = 0; seed < 40; seed++) {
       const { chosen } = await selected('swarm', { system, nodes, seed, favorsMaintenance });
-      count += Number(chosen.length > 1 && chosen.some(({ fault }) => fault.name === 'admin'));
+      const hasMaintenance = chosen.some(({ fault }) => fault.name === 'admin');
+      if (favorsMaintenance) expect(hasMaintenance).toBe(true);
+      count += Number(chosen.length > 1 && hasMaintenance);
     }
     return count;
   };

@@ -37,3 +37,11 @@ test.each<[string, TestOptions, string]>([
 ])('%s with %j is refused before the run', async (system, options, message) => {
   await expect(newRecipe(system, { runtime: 'docker', ...options })).rejects.toThrow(message);
 });
+
+test('the version that the hint suggests differs from the one that containers run by default', async () => {
+  const error = await newRecipe('memcached', { runtime: 'docker', nemesis: 'upgrade' }).catch(
+    (thrown: unknown) => thrown,
+  );
+  const version = /--upgrade version=(\S+)\./.exec((error as { hint: string }).hint)?.[1] ?? '';
+  expect(await newRecipe('memcached', { runtime: 'docker', upgrade: { version } })).toBeDefined();
+});

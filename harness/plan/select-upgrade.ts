@@ -27,7 +27,7 @@ export function requireBoth(
     });
   if (!isWanted || upgrade !== undefined) return;
   const { choices = [], default: usual } = system.options?.['version'] ?? {};
-  const other = choices.find((version) => version !== usual);
+  const other = choices.findLast((version) => version !== usual);
   const general = system.compose
     ? '--upgrade SERVICE=IMAGE, or --upgrade VARIABLE=VALUE'
     : '--upgrade image=IMAGE, --upgrade command=PROGRAM, or a system option';

@@ -91,8 +91,13 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
       const created = main instanceof Transactions ? main.keys.created : undefined;
       // Under a session guarantee without real-time order, a read can be wrong for one process and right for the others.
       const isPerSession =
-        models && ignoreRealTime(models) && models.some((model) => SESSION_GUARANTEES.some((one) => modelImplies(model, one)));
-      const reads = created !== undefined && created > MANY_KEYS && !isPerSession ? readsPerNode(created) : finalReads(keys, created);
+        models &&
+        ignoreRealTime(models) &&
+        models.some((model) => SESSION_GUARANTEES.some((one) => modelImplies(model, one)));
+      const reads =
+        created !== undefined && created > MANY_KEYS && !isPerSession
+          ? readsPerNode(created)
+          : finalReads(keys, created);
       return models && ignoreRealTime(models) ? withLastWrite(reads, lastWrite, within) : reads;
     },
     finalWaitMs: ({ within }) => within,
