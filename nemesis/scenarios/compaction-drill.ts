@@ -30,8 +30,9 @@ export default scenario({
   about: 'writes until a node compacts or rotates its files, cuts the power of all nodes, and reads',
   needs: ['kill', 'disk'],
   drill: 'load',
-  // The weight is low because the many writes make this scenario expensive.
-  swarmWeight: ({ nodes }) => (nodes > 1 ? 0.5 : 0.1),
+  // The weight is low because the many writes make this scenario expensive. A single server nearly always runs
+  // `chaos` after the first tests of its swarm.
+  swarmWeight: ({ nodes }) => (nodes > 1 ? 0.5 : 0.01),
   forSimulation: true,
   continuous: true,
   durationMs: DURATION_MS,

@@ -110,8 +110,9 @@ export default scenario({
   about: 'injects one short fault after another, restarts all nodes after each disk fault, and reads',
   needs: ['kill', 'disk'],
   drill: 'faults',
-  // A single server has no other copies that could hide damage, so it gains less from a drill than from `chaos`.
-  swarmWeight: ({ nodes }) => (nodes > 1 ? 1.5 : 0.2),
+  // After its first tests, a swarm of a single server should nearly always run `chaos`, which is better at hitting the
+  // rare writes that can be torn. Such a server has no other copies that could hide the damage.
+  swarmWeight: ({ nodes }) => (nodes > 1 ? 1.5 : 0.02),
   forSimulation: true,
   continuous: true,
   durationMs: DURATION_MS,

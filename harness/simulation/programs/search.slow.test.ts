@@ -47,3 +47,11 @@ test.each(['no-sync-at-start', 'ignores-log-error', 'keeps-torn-end', 'ignores-s
   'a swarm finds the bug %s',
   async (bug) => expect((await runAll(testsOf(bug).slice(0, 70))).at(-1)?.result.verdict).toBe('violation'),
 );
+
+test.each([
+  ['recovery-drill', 'reads-before-sync', 1],
+  ['compaction-drill', 'no-folder-sync', 2],
+])('the first %s of a swarm finds the bug %s', async (drill, bug, index) => {
+  const [run] = await runAll(testsOf(bug).slice(index, index + 1));
+  expect([run?.plan.faults[0]?.fault, run?.result.verdict]).toEqual([drill, 'violation']);
+});
