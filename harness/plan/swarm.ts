@@ -37,8 +37,8 @@ export interface SwarmRole {
    */
   readonly faults: 'scenario' | 'mix' | TourPart;
   /**
-   * Restricts the choice of a scenario to drills of this kind (see {@link Fault.drill}), or with `none` to the scenarios
-   * that are not drills. If the system supports no such scenario, any scenario may be chosen.
+   * Restricts the choice of a scenario to drills of this kind (see {@link Fault.drill}), or with `none` to the
+   * scenarios that are not drills. If the system supports no such scenario, any scenario may be chosen.
    */
   readonly drill?: Fault['drill'] | 'none';
   /** True if the test runs enough operations to trigger compaction and log rotation in the system. */

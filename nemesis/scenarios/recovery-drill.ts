@@ -100,8 +100,8 @@ const AT_ONE_NODE: readonly Round[] = [
  * (see {@link Drill}). No kind of fault is repeated until all have been used.
  *
  * ```
- *   n1  ── writes ─░░░░╳    ── reads ── writes ──┤ cut ├─ reads ──     ░ its disk hangs or fails
- *   n2  ── writes ─░░░░╳                 ──────────────── reads ──     ╳ loses power
+  //  n1  ── writes ─░░░░╳    ── reads ── writes ──┤ cut ├─ reads ──     ░ its disk hangs or fails  n2  ── writes
+  // ─░░░░╳                 ──────────────── reads ──     ╳ loses power
  *   n3                      ── reads ── writes ────────── reads ──
  * ```
  */
