@@ -1,5 +1,6 @@
 import { type Member, parseAddress, type Settings } from 'labrys';
 import { condaVersions } from '../conda-versions.ts';
+import { CREATE_SCRATCH } from '../scratch-directory.ts';
 
 export const versions = condaVersions('mysql-server', '9.6.0', { program: 'mysqld' });
 
@@ -122,9 +123,7 @@ paths=()
 first=
 if [ ! -e database ]; then
   rm -rf new
-  (
-    scratch=$(mktemp -d)
-    trap 'rm -rf "$scratch"' EXIT
+  (${CREATE_SCRATCH}
     mysqld --no-defaults --user=root "\${paths[@]}" --initialize-insecure --innodb-flush-method=nosync \\
       --datadir="$scratch/new" "$2"
     cp -R --sparse=never "$scratch/new" new

@@ -2,6 +2,7 @@ import type { Member, Settings } from 'labrys';
 import { condaVersions } from '../conda-versions.ts';
 import { debianVersions } from '../debian-image.ts';
 import { runAs } from '../run-as.ts';
+import { CREATE_SCRATCH } from '../scratch-directory.ts';
 import { variedSettings } from './variations.ts';
 
 export const versions = condaVersions(
@@ -45,9 +46,7 @@ cd "$1"${FIND_PROGRAMS}
 until [ -e database ]; do
   rm -rf new
   if [ -z "$2" ]; then
-    (
-      scratch=$(mktemp -d)
-      trap 'rm -rf "$scratch"' EXIT
+    (${CREATE_SCRATCH}
       initdb --no-sync --auth=trust --wal-segsize=1 --username=postgres --encoding=UTF8 --locale=C "$scratch/new"
       printf '%s\\n' 'UPDATE pg_database SET datistemplate = false' 'DROP DATABASE template'{0,1} |
         postgres --single -F -D "$scratch/new" -c exit_on_error=on postgres
