@@ -35,11 +35,6 @@ export class Dealer {
     return value;
   }
 
-  /** The number of tests that have ended. */
-  get earlierTests(): number {
-    return this.#earlier.length;
-  }
-
   /** Ends the current test. Later calls of {@link pick} choose the settings of the next test. */
   nextTest(): void {
     this.#earlier.push(this.#current);

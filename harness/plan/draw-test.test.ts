@@ -118,18 +118,3 @@ test('the first tests of a swarm on real nodes use every value of every setting'
     expectDealt([true, false], (one) => one.favorsMaintenance);
   }
 });
-
-test.each([
-  [1, 0],
-  [3, 6],
-])(
-  'a system’s variations can depend on the size (%i) and on the number of earlier tests',
-  async (nodes, first) => {
-    const system = await loadSystem('etcd');
-    const swarm = { nemesis: 'swarm', workload: 'watch', nodes, time: 300_000, seed: 1 };
-    const tests = await Promise.all(
-      divideRealSwarm(swarm).map((one) => drawTest(system, one, one.seed ?? 0)),
-    );
-    expect(tests.map((one) => one.with?.['progress'] !== undefined)).toEqual(tests.map((_, i) => i >= first));
-  },
-);

@@ -197,15 +197,7 @@ async function dealTest(
     ...(isApplication && { time: given.time ?? applicationTimeMs(size) }),
     workload,
     options: drawnOptions,
-    with: await drawWorkloadOptions(
-      system,
-      workload,
-      options,
-      given.with ?? {},
-      size,
-      random.fork('with'),
-      dealer,
-    ),
+    with: await drawWorkloadOptions(system, workload, options, given.with ?? {}, random.fork('with'), dealer),
     nodes,
     // An application keeps the default number of clients. With only a few, all of them would soon be waiting for the
     // faulty service.
@@ -324,7 +316,6 @@ async function drawWorkloadOptions(
   requested: string | undefined,
   options: Readonly<Record<string, string>>,
   given: Pairs,
-  nodes: number,
   random: Random,
   dealer: Dealer,
 ): Promise<Pairs> {
@@ -332,7 +323,7 @@ async function drawWorkloadOptions(
   const {
     workload,
     with: preset,
-    variations: own,
+    variations: ofSystem,
   } = system.workloads?.[requested] ?? { workload: requested };
   const { variations = {} } =
     (workloadIn(system, workload) as AnyWorkload | undefined) ?? (await loadWorkload(workload));
@@ -340,7 +331,6 @@ async function drawWorkloadOptions(
     ...(typeof preset === 'function' ? preset(options) : preset),
     ...given,
   };
-  const ofSystem = typeof own === 'function' ? own({ nodes, earlierTests: dealer.earlierTests }) : own;
   const drawn = Object.entries({ ...variations, ...ofSystem }).flatMap(([name, choices = []]) =>
     Object.hasOwn(set, name) || choices.length === 0
       ? []

@@ -8,6 +8,7 @@ export function publishedBugsPage(bugs: readonly PublishedBug[]): string {
 A fair test of Labrys is whether it rediscovers bugs that others have published, in the versions that had them. Labrys searches for each bug below with
 \`--nemesis swarm\`, which runs a series of randomly configured tests with the same faults that every other test uses. A command adds at most a workload, a model and a topology.
 We knew these bugs when we decided what a swarm varies, so the table is weaker evidence than a bug that Labrys finds without our knowing of it.
+In particular, we added etcd's workload \`watch-cache\` and its option \`writes\` with the bugs that they find in mind.
 
 | bug | version | seeds that found it | median time | fixed version |
 |---|---|---|---|---|

@@ -23,7 +23,7 @@ export const thresholds = {
     // commands and to the watchers themselves. Transactions read old revisions, which is a different code path once
     // those revisions are gone, so their tests always enable compaction.
     variations: ({ writes }, workload) =>
-      workload === 'watch' ? [] : writes === 'transactions' ? ['1', '3'] : ['0', '0', '0', '2'],
+      workload?.startsWith('watch') ? [] : writes === 'transactions' ? ['1', '3'] : ['0', '0', '0', '2'],
   },
   'compaction-batch': {
     about: 'how many revisions a compaction deletes in one transaction',

@@ -125,8 +125,10 @@ class Watch implements Cursor<number> {
       return this.#fail(new PositionGone('the revision has been compacted'));
     if (result === undefined || result.canceled === true)
       return this.#fail(new NotApplied(`etcd ended the watch: ${line.slice(0, 200)}`));
-    this.#isCreated = true;
     const { events = [], created, header } = result;
+    // A progress notification says nothing about a watch whose creation etcd has not confirmed yet.
+    if (!this.#isCreated && !created && events.length === 0) return;
+    this.#isCreated = true;
     for (const { kv } of events) this.#entries.push(kv);
     const last = events.at(-1);
     if (last !== undefined) this.#position = Number(last.kv.mod_revision);
