@@ -5,7 +5,7 @@ import { State } from './state.mjs';
 const { BUG } = process.env;
 const ATTEMPTS = 10;
 
-/** Stores the entries of the primary, serves reads from its own copy, and forwards writes to the primary. */
+/** Stores the primary's log entries, serves reads from its own copy, and forwards writes to the primary. */
 export class Backup {
   #storage;
   #primary;
@@ -47,7 +47,7 @@ export class Backup {
     }
   }
 
-  /** Stores the part of a message that is new. Messages can be repeated, and can arrive late. */
+  /** Stores the part of a message that is new. Messages may be duplicated or delayed. */
   async #store({ snapshot, entries = [] }) {
     const { position } = this.#storage.state;
     const state = snapshot && State.fromRecords(snapshot);

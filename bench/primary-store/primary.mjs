@@ -87,7 +87,9 @@ export class Primary {
     return { entries, replies };
   }
 
-  /** Keeps a backup up to date. An empty message serves as a heartbeat and asks for the position of the backup. */
+  /**
+   * Keeps a backup up to date. An empty message serves as a heartbeat and asks for the backup's position in the log.
+   */
   async #replicate(backup) {
     let position;
     for (;;) {

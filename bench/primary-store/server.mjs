@@ -32,7 +32,7 @@ const routes = {
   ...role.routes,
   '/health': () => ({}),
   '/read': async ({ key }) => ({ value: await role.read(key) }),
-  // If a command is executed at all, its entry comes after the position `since`.
+  // `since` is the current log position. If the command is ever executed, its log entry comes after that position.
   '/write': ({ key, value, expected }) =>
     role.write({ id: nextId(), since: storage.state.position, key, value, expected }),
 };

@@ -62,7 +62,7 @@ async function removeGenerations(selected) {
   await settle(MIRRORS.map(clean)).catch(ignore);
 }
 
-/** Returns the newest generation in a directory that has a usable snapshot, along with its state. */
+/** Searches a directory for the newest generation with a usable snapshot, and returns that generation and its state. */
 async function load(mirror, names) {
   const generations = names.filter((name) => name.startsWith('snapshot-')).map(generationOf);
   for (const generation of generations.toSorted((a, b) => b - a)) {
@@ -85,10 +85,15 @@ export class Storage {
   #generation = 0;
   #logs = [];
   #entries = 0;
-  /** Whether the logs may be extended. After any failure, their contents are unknown and they must be replaced. */
+  /**
+   * Whether it is safe to append to the logs. After any failure, their contents are unknown and they must be replaced.
+   */
   #writable = false;
 
-  /** Loads the more advanced mirror and rewrites both, because the loaded data may exist only in the page cache. */
+  /**
+   * Loads the state from whichever of the two directories is more up to date. Then rewrites both copies, because the
+   * loaded data may exist only in the page cache.
+   */
   async recover() {
     const copies = [];
     for (const mirror of MIRRORS) {

@@ -22,8 +22,8 @@ export interface DebianVersions {
  * selected by building the image on the matching suite.
  *
  * @param suites maps each version of the product to the Debian suite that provides it, as in `{ '1.6.18': 'bookworm' }`
- * @param localPackage the Debian package that contains the program. If it is given, local nodes can run each of the
- * versions too. Give it only if the program needs no other Debian packages, as is typical of Go programs.
+ * @param localPackage the Debian package that contains the program. If it is specified, local nodes can also run any of
+ * these versions. Specify it only if the program needs no other Debian packages, as is typical of Go programs.
  */
 export function debianVersions(
   product: string,

@@ -37,9 +37,9 @@ export async function systemVersion(request: DriveRequest): Promise<string | und
 }
 
 /**
- * Returns the version that `--option version` requests, if the nodes can confirm it. They cannot if the system has no
- * way to query them, or if the value is a name such as `latest`. A version that Labrys installs must always be
- * confirmed.
+ * Returns the version that `--option version` requests, if the nodes can confirm it. Confirmation is impossible if the
+ * system has no way to query its nodes, or if the value is a name such as `latest`. A version that Labrys installs must
+ * always be confirmed.
  */
 function requestedVersion({ system, settings }: DriveRequest): string | undefined {
   const [option, wanted] = [system.options?.['version'], settings.options['version']];

@@ -10,7 +10,8 @@ type Hand = Map<string, unknown>;
  * The choices of a setting are dealt like a deck of cards: no entry of the list is used again until all entries have
  * been used. A value that is listed twice is therefore chosen twice as often. Among the remaining entries, the dealer
  * prefers the value that has least often been combined with the current test's other settings. This is a greedy
- * construction of a covering array, similar to AETG (Cohen et al., 1997), so it does not guarantee every pair.
+ * construction of a covering array, similar to AETG (Cohen et al., 1997), so it does not guarantee that every pair of
+ * values is covered.
  */
 export class Dealer {
   readonly #earlier: Hand[] = [];
@@ -20,7 +21,7 @@ export class Dealer {
    * Chooses the value of a setting for the current test. `random` breaks ties, so in the first test the result equals
    * `random.pick(choices)`. Values are compared with `===`. Throws a `RangeError` if there are no choices.
    *
-   * The time is proportional to the product of the numbers of earlier tests, settings and choices.
+   * The running time is O(earlier tests × settings × choices).
    */
   pick<T>(name: string, choices: readonly T[], random: Random): T {
     const setting = JSON.stringify([name, choices]);
@@ -42,8 +43,9 @@ export class Dealer {
   }
 
   /**
-   * Measures how much the current test would repeat the given tests, which all used the same candidate value. Every
-   * pair of settings that would not be new counts as 1. Triples count for less, so they mostly break ties.
+   * Scores a candidate value by how much it would make the current test repeat earlier ones. `hands` holds the settings
+   * of the earlier tests that used this value. Every pair of values that has already been tried counts as 1. Triples
+   * count for less, so they mostly break ties.
    */
   #repetition(hands: readonly Hand[]): number {
     const settings = [...this.#current];

@@ -30,9 +30,10 @@ const MIN_TESTS = 12;
  */
 const TOUR_PLACES = [0, 2, 3, 5, 6];
 /**
- * The first tests of a swarm of Node programs, one for each time slot. Such tests are expensive, and a short swarm may
- * run no others, so their purposes are not left to chance. They are the two parts of a `tour`, drills that try many
- * `faults`, a drill under `load`, and scenarios that are not drills (`none`).
+ * The purposes of the first tests in a swarm of Node programs, one for each time slot. Such tests are expensive, and a
+ * short swarm may run no others, so their purposes are not left to chance. The two `tour` tests together inject every
+ * kind of fault. A `faults` test runs a drill that tries many faults, a `load` test runs a drill with many writes, and
+ * a `none` test runs a scenario that is not a drill.
  */
 const OPENING = ['tour', 'faults', 'load', 'none', 'faults', 'tour', 'none', 'faults'] as const;
 /**
@@ -121,8 +122,8 @@ const REAL_ROLES = ['any', 'mix', 0, 'scenario', 'mix', 1, 'scenario', 2, 'mix',
 /** The distance between the seeds of successive tests. It is large, so that swarms with nearby seeds have no test in common. */
 const SEED_STEP = 1_000_003;
 /**
- * The number of successive tests whose settings complement each other. The limit keeps planning cheap in a long swarm,
- * because planning a test replays the choices of the earlier tests in its round.
+ * The number of tests in a round, which is a series of tests whose settings complement each other. The limit keeps
+ * planning cheap in a long swarm, because planning a test replays the choices of the earlier tests in its round.
  */
 const ROUND = 60;
 

@@ -60,10 +60,9 @@ const MIX_OF_PROGRAMS: Shape = { ...SIMULATED_MIX, rates: [10, 30, 30, 30, 50, 5
  */
 const TOUR: Shape = { ...SIMULATED_SCENARIO, nodes: [3], rates: [25, 35, 50] };
 /**
- * The sizes of the first tests in a swarm of Node programs, by kind of drill or for the `tour`.
- * Most of their CPU time goes to operations, and an operation
- * far from any fault rarely reveals a bug. Scenarios send bursts of operations when they need them, so they get by with
- * the lowest rates.
+ * The sizes of the first tests in a swarm of Node programs, keyed by the test's purpose (a kind of drill, or `tour`).
+ * Most of their CPU time goes to operations, and an operation that does not run around the time of a fault rarely
+ * reveals a bug. Scenarios send bursts of operations when they need them, so they get by with the lowest rates.
  */
 const OPENING = {
   faults: { ...TOUR, clients: (nodes) => [Math.max(6, 3 * nodes)], rates: [10, 15], isFrugal: true },

@@ -37,8 +37,8 @@ export interface SwarmRole {
    */
   readonly faults: 'scenario' | 'mix' | TourPart;
   /**
-   * Restricts the choice of a scenario to drills of this kind (see {@link Fault.drill}), or with `none` to the
-   * scenarios that are not drills. If the system supports no such scenario, any scenario may be chosen.
+   * Restricts the choice of a scenario to drills of this kind (see {@link Fault.drill}). The value `none` restricts it
+   * to scenarios that are not drills. If the system supports no such scenario, any scenario may be chosen.
    */
   readonly drill?: Fault['drill'] | 'none';
   /** True if the test runs enough operations to trigger compaction and log rotation in the system. */
@@ -140,7 +140,7 @@ function faultsOfPart(
 
 /**
  * Adds the system's maintenance commands, such as compaction, to the faults of a test on real nodes. Such commands are
- * routine in production, and their bugs often show only together with another fault.
+ * routine in production, and their bugs often appear only in combination with another fault.
  */
 export function withMaintenance(drawn: readonly Fault[], supported: readonly Fault[]): readonly Fault[] {
   return supported.filter((fault) => drawn.includes(fault) || isMaintenance(fault));

@@ -364,7 +364,10 @@ export type TestOptions = {
   readonly roleForPrograms?: SwarmRole;
   /** The seeds of the preceding tests in a swarm on real nodes. This test's settings are chosen to complement theirs. */
   readonly earlierSeeds?: readonly number[];
-  /** True if a swarm on real nodes chose this test to exercise the system's maintenance commands. Half of its tests do. */
+  /**
+   * True if a swarm on real nodes chose this test to exercise the system's maintenance commands. This applies to half
+   * of the swarm's tests.
+   */
   readonly favorsMaintenance?: boolean;
 };
 

@@ -13,8 +13,8 @@ const FAILING_RECOVERY = 0.5;
 
 /**
  * Keeps the clients busy until a node performs an unusual disk operation, which is usually the first step of a
- * compaction or a log rotation. All nodes then lose power, either at one of the next steps or after the last one, and
- * the clients read what is left (see {@link Drill}). If a majority must stay up, only that node crashes.
+ * compaction or a log rotation. All nodes then lose power, either during that activity or right after it, and
+ * the clients read the surviving data (see {@link Drill}). If a majority must stay up, only that node crashes.
  *
  * ```
  *   n1  ── many writes ── compacts ─╳    ── reads ── many writes ──     ╳ loses power
@@ -30,8 +30,8 @@ export default scenario({
   about: 'writes until a node compacts or rotates its files, cuts the power of all nodes, and reads',
   needs: ['kill', 'disk'],
   drill: 'load',
-  // The weight is low because the many writes make this scenario expensive. A single server nearly always runs
-  // `chaos` after the first tests of its swarm.
+  // The weight is low because the many writes make this scenario expensive. On a single server, a swarm's later tests
+  // nearly always run `chaos` instead.
   swarmWeight: ({ nodes }) => (nodes > 1 ? 0.5 : 0.01),
   forSimulation: true,
   continuous: true,

@@ -6,9 +6,9 @@ import { scenario, type ScenarioCluster, type Undo } from '../shared/scenario.ts
 import { linksBetween, linksFrom, linksTo, orGiveUp, ScenarioAborted } from '../shared/scenario-cluster.ts';
 
 const DURATION_MS = 12_200;
-/** No round begins this close to the end of the scenario. */
+/** A new round begins only if more than this much time remains in the scenario. */
 const LAST_ROUND_MS = 500;
-/** How long a round waits for a write to be acknowledged although the disks are failing. */
+/** How long a round waits for a write to be acknowledged while the disks are failing. */
 const DISK_USE_MS = 200;
 
 /** One kind of round, which injects a fault and then exposes the damage. */
@@ -18,9 +18,9 @@ interface Round {
 }
 
 /**
- * Creates a round that may damage the data of all nodes with `fault`. The nodes then lose power and restart. A fault
- * that can make programs exit must not throw if the scenario is aborted, because only the crash that follows it ensures
- * that those programs are restarted.
+ * Creates a round in which `fault` may damage the data on all nodes. The nodes then lose power and restart. If `fault`
+ * can make a node's program exit, it must not throw when the scenario is aborted. Throwing would skip the crash, which
+ * is what ensures that the program is restarted.
  */
 const atAllNodes = (needs: Tolerated | undefined, fault: Round['run']): Round => ({
   needs,
@@ -64,11 +64,11 @@ const AT_ALL_NODES: readonly Round[] = [
   }),
   withFailingDisks('write', 'EIO', 2),
   withFailingDisks('sync', 'EIO', 2),
-  // A full disk rejects a short record only if the record needs a new block, so this round takes more writes.
+  // A full disk rejects a short record only if the record needs a new block, so this round needs more writes.
   withFailingDisks('allocate', 'ENOSPC', 6),
   atAllNodes('disk', (drill) => drill.failRecoveries()),
   // A killed process leaves unsynced data in the page cache. If its next incarnation serves that data without syncing
-  // it, the power failure takes back values that clients have already read.
+  // it, the power failure loses values that clients have already read.
   atAllNodes('disk', async (drill, cluster) => {
     cluster.burst();
     const suspect = await cluster.next('any', 5, 'write');
@@ -100,8 +100,8 @@ const AT_ONE_NODE: readonly Round[] = [
  * (see {@link Drill}). No kind of fault is repeated until all have been used.
  *
  * ```
-  //  n1  ── writes ─░░░░╳    ── reads ── writes ──┤ cut ├─ reads ──     ░ its disk hangs or fails  n2  ── writes
-  // ─░░░░╳                 ──────────────── reads ──     ╳ loses power
+ *   n1  ── writes ─░░░░╳    ── reads ── writes ──┤ cut ├─ reads ──     ░ its disk hangs or fails
+ *   n2  ── writes ─░░░░╳                 ──────────────── reads ──     ╳ loses power
  *   n3                      ── reads ── writes ────────── reads ──
  * ```
  */
@@ -110,8 +110,8 @@ export default scenario({
   about: 'injects one short fault after another, restarts all nodes after each disk fault, and reads',
   needs: ['kill', 'disk'],
   drill: 'faults',
-  // After its first tests, a swarm of a single server should nearly always run `chaos`, which is better at hitting the
-  // rare writes that can be torn. Such a server has no other copies that could hide the damage.
+  // On a single server, a swarm's later tests should nearly always run `chaos`, which is better at hitting the rare
+  // writes that can be torn. A single server also has no replicas that could hide the damage.
   swarmWeight: ({ nodes }) => (nodes > 1 ? 1.5 : 0.02),
   forSimulation: true,
   continuous: true,

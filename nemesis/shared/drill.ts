@@ -7,7 +7,7 @@ import { orGiveUp, type ScenarioCluster, type Undo } from './scenario-cluster.ts
 const BURST_GAP_MS = 40;
 /** The time between a burst and the fault that interrupts its operations. */
 const IN_FLIGHT_MS = [1, 40] as const;
-/** The duration of a fault. The longer durations outlast the timeouts with which nodes usually call each other. */
+/** The range of a fault's duration. The longer faults outlast the typical timeouts for requests between nodes. */
 const FAULT_MS = [150, 1500] as const;
 /** How long the clients are limited to reads, so that no write replaces a damaged value before it has been read. */
 const READ_MS = 80;
@@ -15,7 +15,7 @@ const READ_MS = 80;
 const RESUME_MS = { withElection: 3000, otherwise: 1000 } as const;
 /** How many times in a row the nodes have to recover while disk reads are failing. */
 const FAILED_RECOVERIES = 3;
-/** The time that the network needs to tell the clients that a process has closed its connections. */
+/** The time it takes for clients to learn that a process has closed its connections. */
 const CLOSE_MS = 5;
 /**
  * The probabilities of the random choices in a drill:
@@ -33,18 +33,21 @@ const SHARES = { bareMajority: 0.85, slowReturn: 0.25, atLeader: 0.7, quiet: 0.4
  *
  * A fault at a random time rarely reveals a storage bug in a replicated system. The node still has the lost value in
  * memory, the other nodes have their own copies, and a new write soon replaces the value. A drill removes all three
- * obstacles. It restarts all nodes after the fault, it usually keeps a different minority down before and after the
- * restart so that only one node has the latest writes, and it makes the clients read before they write again.
+ * obstacles. First, it restarts all nodes after the fault. Second, it usually keeps one minority down before the
+ * restart and a different one afterward, so that only one running node has the latest writes. Third, it makes the
+ * clients read before they write again.
  *
  * Dispose of the drill before the scenario ends, because nodes may still be starting.
  */
 export class Drill {
   readonly #cluster: ScenarioCluster;
-  /** The minority that is being kept down, each node with the function that lets its clients continue. */
+  /** Maps each node that is being kept down to the function that resumes its clients. */
   readonly #absent = new Map<Node, () => void>();
-  /** The nodes without which the system has stopped working. They are not kept down again. */
+  /** The nodes whose absence caused the system to stop working. They are not kept down again. */
   readonly #needed = new Set<Node>();
-  /** Restarts run in the background, because a node may need the others in order to become ready. */
+  /**
+   * The restarts in progress. They run in the background, because a node may need the others in order to become ready.
+   */
   readonly #starting = new Map<Node, Promise<unknown>>();
 
   constructor(cluster: ScenarioCluster) {
@@ -81,14 +84,17 @@ export class Drill {
   async read(): Promise<void> {
     const { clients, nodes } = this.#cluster;
     const allowWrites = clients.readOnly(nodes);
-    // The end of a pause triggers the reads of the most recent keys.
+    // Pause the clients and resume them at once, because resuming makes them read the most recently written keys.
     clients.pause(this.present)();
     this.#cluster.burst();
     await this.#cluster.sleep(READ_MS);
     allowWrites();
   }
 
-  /** Usually kills a minority, unless one is already down, and waits until the other nodes acknowledge a write. */
+  /**
+   * With high probability, kills a minority of the nodes, unless a minority is already down. Then waits until the
+   * remaining nodes acknowledge a write.
+   */
   async useBareMajority(): Promise<void> {
     if (this.#absent.size === 0) {
       await this.startOperations();
@@ -104,7 +110,7 @@ export class Drill {
     await this.#acknowledgesWrite();
   }
 
-  /** Crashes all nodes at one of the next steps of an unusual disk activity at `suspect`, or after its last step. */
+  /** Crashes all nodes during or just after unusual disk activity, such as a compaction, on the node `suspect`. */
   async interrupt(suspect: Node): Promise<void> {
     const cluster = this.#cluster;
     cluster.burst();
@@ -117,9 +123,9 @@ export class Drill {
   }
 
   /**
-   * Kills the nodes that are present, cuts their power, and chooses the next minority to keep down. The processes die
-   * first, so that their clients learn of the crash and are free to read afterward. After a sudden power failure, the
-   * clients would wait until their deadlines.
+   * Kills the nodes that are not being kept down, cuts their power, and chooses the next minority to keep down. The
+   * processes die first, so that their clients learn of the crash and are free to read afterward. After a sudden power
+   * failure, the clients would be blocked until their operations timed out.
    *
    * @param suspect a node that must not be kept down, because its data is the most likely to be damaged
    */
@@ -220,7 +226,9 @@ export class Drill {
     return this.#cluster.writes(1, this.#resumeMs).then(() => true, orGiveUp);
   }
 
-  /** Usually chooses a minority to keep down, and pauses its clients. The `spared` nodes are not chosen. */
+  /**
+   * With high probability, chooses a minority to keep down, and pauses its clients. The `spared` nodes are not chosen.
+   */
   #chooseAbsent(spared: readonly (Node | undefined)[]): void {
     const { nodes, random, clients } = this.#cluster;
     if (!this.#happens(SHARES.bareMajority)) return;
@@ -249,7 +257,7 @@ export class Drill {
     await Promise.all(this.#starting.values());
   }
 
-  /** Starts a node in the background. If the node fails to start, it is retried when the scenario ends. */
+  /** Starts a node in the background. If the node fails to start, another attempt is made when the scenario ends. */
   #start(node: Node): void {
     const started = Promise.allSettled([this.#cluster.restart(node)]).then(() => this.#starting.delete(node));
     this.#starting.set(node, started);

@@ -20,8 +20,8 @@ export const thresholds = {
     about: 'for how many seconds old revisions are kept before etcd compacts them by itself; 0: forever',
     default: '0',
     // Continuous compaction cancels every watch that lags, so tests with watchers leave compaction to the maintenance
-    // commands and to the watchers themselves. Transactions read old revisions, which is a different code path once
-    // those revisions are gone, so their tests always enable compaction.
+    // commands and to the watchers themselves. Transactions read old revisions, and such reads take a different code
+    // path once the revisions have been compacted, so their tests always enable compaction.
     variations: ({ writes }, workload) =>
       workload?.startsWith('watch') ? [] : writes === 'transactions' ? ['1', '3'] : ['0', '0', '0', '2'],
   },

@@ -30,7 +30,7 @@ function transactionsFor(key: string, value: string, { first, latest }: Revision
 }
 
 /**
- * Returns the function with which one client writes keys. With `--option writes=transactions`, the function cycles
+ * Returns the function that one client uses to write keys. With `--option writes=transactions`, the function cycles
  * through different ways of expressing a write as a transaction. A transaction fails if it reads a revision that has
  * been compacted. Labrys then records an unknown outcome and replaces the client.
  */

@@ -248,7 +248,7 @@ const codeOf = (error: unknown): unknown => (error as { readonly code?: unknown 
 /**
  * Turns a "stream not found" error into null, and rethrows other errors. If the cluster has lost the stream, clients
  * should see it as empty. A server that has lost only its own data reports the same error until it has caught up, so we
- * confirm the loss with the list of streams, which comes from the cluster's leader.
+ * confirm the loss by checking the list of streams, which comes from the cluster's leader.
  */
 async function nullIfGone(manager: JetStreamManager, error: unknown): Promise<null> {
   if (codeOf(error) !== STREAM_NOT_FOUND) throw error;

@@ -27,7 +27,9 @@ export function memoized(shows: Shows): Shows {
   };
 }
 
-/** Removes the operations that follow the last operation of the counterexample, whose operations are `suspects`. */
+/**
+ * Removes the operations that follow the end of the counterexample. `suspects` lists the counterexample's operations.
+ */
 export function untilViolation(run: Reduced, suspects: readonly number[]): Reduced {
   const last = Math.max(-1, ...suspects);
   return { ...run, operations: run.operations.filter((number) => number <= last) };
@@ -67,8 +69,8 @@ export async function reduce(
     // likely to survive the reassignment while the run still has many operations.
     for (let clients = 1; clients < current.clients; clients = Math.ceil(clients * 1.2))
       if (await attempt({ clients })) break;
-    // If the counterexample's operations suffice, all the attempts to remove faults run almost without load. If they do
-    // not, they may suffice once fewer faults interfere with them.
+    // Try the counterexample's operations alone first. If they reproduce the violation, the attempts to remove faults
+    // run with almost no load. If not, try them again afterward, when fewer faults interfere with them.
     await trySuspects();
     await minimize(current.faults, (faults) => attempt({ faults }));
     await trySuspects();

@@ -74,8 +74,8 @@ export async function shrinkRun(
    */
   const search = async (): Promise<Test | undefined> => {
     const shows = memoized(attempt);
-    // The full test is the most expensive one, and a simulation can skip it if its beginning shows the violation. Real
-    // nodes must run it first, to measure how often the violation appears.
+    // The full test is the most expensive one, and a simulation can skip it if the operations up to the end of the
+    // counterexample reproduce the violation. Real nodes must run it first, to measure how often the violation appears.
     const isShown = isExact || (isSimulated && (await shows(untilViolation(all, suspects))));
     if (!isShown && !(await attempt(all))) return undefined;
     const least = await reduce(all, suspects, shows, (reduced) => print(`${runs}: ${describe(reduced)}`));

@@ -142,7 +142,8 @@ function skip(
   const completed = `${clientName(update)}’s ${update.f} had completed`;
   const event = events.find((each) => (earliestCauseOf(each, updates)?.call ?? -1) > update.return);
   const [first, last] = [watches[0], event?.watch ?? watches[watches.length - 1]];
-  // The watcher passed the update between the call that returned the last earlier event and the call `last`.
+  // The watcher skipped the update somewhere between two calls: the one that returned the last event before the update,
+  // and `last`.
   const earlier = events.findLast((each) => (each.write?.return ?? Infinity) < update.call)?.watch ?? first;
   const progress = watches.find(
     (one) =>
