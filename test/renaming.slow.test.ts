@@ -137,7 +137,9 @@ async function reportsOn(picture: Picture, names: readonly string[]) {
   };
 }
 
-async function expectOnlyNamesToChange(picture: Picture, names: readonly string[]): Promise<void> {
+async function expectOnlyNamesToChange(picture: Picture, all: readonly string[]): Promise<void> {
+  // The checker of unique ids takes the result `ok` for an acknowledgment without an id, and gives no verdict.
+  const names = picture.checker === 'unique-ids' ? all.filter((name) => name !== 'ok') : all;
   const [awkward, neutral] = [
     await reportsOn(picture, names),
     await reportsOn(picture, names.map(toCyrillic)),
