@@ -14,6 +14,7 @@ import fc from 'fast-check';
 import { tabulate, type History, type HistoryEvent, type Operation } from 'knossos-js';
 import { printJson } from 'knossos-js/results';
 import { expect, test } from 'vitest';
+import { isStatus } from '../checkers/src/forms.ts';
 import { resultOfFile } from '../harness/judge/result-of-file.ts';
 import { microOperationsOf } from '../harness/report/format.ts';
 import { reportPage } from '../harness/report/page.ts';
@@ -138,8 +139,8 @@ async function reportsOn(picture: Picture, names: readonly string[]) {
 }
 
 async function expectOnlyNamesToChange(picture: Picture, all: readonly string[]): Promise<void> {
-  // The checker of unique ids takes the result `ok` for an acknowledgment without an id, and gives no verdict.
-  const names = picture.checker === 'unique-ids' ? all.filter((name) => name !== 'ok') : all;
+  // The checker of unique ids does not accept a status, such as `ok` or `failed`, as an id.
+  const names = picture.checker === 'unique-ids' ? all.filter((name) => !isStatus(name)) : all;
   const [awkward, neutral] = [
     await reportsOn(picture, names),
     await reportsOn(picture, names.map(toCyrillic)),
