@@ -100,8 +100,8 @@ export function drawFaults(
   const weightOf = (fault: Fault): number => weightIn(test, fault);
   if (scenarios.length > 0 && (plain.length === 0 || wanted === 'scenario')) {
     const hasElections = scenarios.some(({ needsFeatures }) => needsFeatures?.includes('leaders'));
-    // If the system has elections, choose scenarios less often if they repeat continuously and block no links. Such
-    // scenarios find fewer bugs there, because the other nodes make up for most mistakes of a crashed node.
+    // Some scenarios repeat continuously and block no links. They find fewer bugs in a system with elections, because
+    // the other nodes make up for most of a crashed node's mistakes, so choose them less often there.
     const findsLess = ({ continuous, needs }: Fault) =>
       test.isSimulated && hasElections && continuous && !needs.includes('cut');
     const matching = scenarios.filter((one) => (one.drill ?? 'none') === drill);

@@ -122,8 +122,8 @@ const anyAnnotation = v.variant('name', [
   annotation('role', {
     details: record({
       /**
-       * The node's role, which is `leader`, a role that the system defines, or `other` if the node reported only that
-       * it is not the leader.
+       * The node's role. It is either `leader` or one of the system's own roles. It is `other` if the node reported
+       * only that it is not the leader.
        */
       role: string,
       term: v.optional(number),

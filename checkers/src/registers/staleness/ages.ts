@@ -31,8 +31,9 @@ export interface Ages {
    */
   readonly behindInOrder: Int32Array;
   /**
-   * The event at each position. It is the number of a version that becomes certainly present there,
-   * {@link readEvent}(i) if read `i` is called there, and −1 otherwise.
+   * What happens at each position in the history. If a version becomes certainly present at that position, because its
+   * write or a read of it returns, the entry is the version's number. If read `i` is invoked there, the entry is
+   * {@link readEvent}(i). Otherwise, it is −1.
    */
   readonly events: Int32Array;
   /** For each version, the index of its key plus 1. */
