@@ -195,6 +195,8 @@ export class Nemesis {
   #killFailed = false;
   /** Resolves when all of the plan's faults have ended. */
   #executions: Promise<unknown> = Promise.resolve();
+  /** The calls of {@link #restartLateExits} that later faults do not wait for. */
+  readonly #lateRestarts: Promise<void>[] = [];
 
   constructor(request: NemesisRequest) {
     this.#request = request;
@@ -312,6 +314,7 @@ export class Nemesis {
     }
     await Promise.all(heals);
     await this.#executions;
+    await Promise.all(this.#lateRestarts);
     // Restore the links even if a fault's own heal was incomplete.
     await withTimeout(time, this.#healTimeoutMs(), undefined, async () => {
       await cluster.network.setCuts([]);
@@ -380,7 +383,11 @@ export class Nemesis {
     // If the phase has ended, leave this fault to `healAll`, which heals the faults in the right order.
     if (signal.aborted) return;
     await this.#heal(fault);
-    await this.#restartLateExits(fault, signal);
+    const restarts = this.#restartLateExits(fault, signal);
+    // A real process can take seconds to exit, and the next fault would find it half dead. A simulated program exits as
+    // soon as it sees the error, so the next fault does not have to wait.
+    if (this.#request.readiness.traits.hasVirtualTime) this.#lateRestarts.push(restarts);
+    else await restarts;
   }
 
   /**

@@ -18,6 +18,7 @@ type Path = Pick<SimulatedLink, 'path' | 'carries'>;
 /**
  * Sends a series of datagrams over a link and measures what arrives. Only the effects of faults are included. The
  * link's normal random behavior ({@link NetworkConditions}) is ignored, because it is the same with or without a fault.
+ * As on a real network, the measurement ends when all datagrams have arrived, or when the train's `waitMs` has passed.
  */
 export async function measureLink(context: Clock, link: Path, train: PacketTrain): Promise<LinkMeasurement> {
   const { count, intervalMs, bytes, waitMs } = train;
@@ -25,6 +26,7 @@ export async function measureLink(context: Clock, link: Path, train: PacketTrain
   const delays = new Map<number, number>();
   let [corrupted, duplicated] = [0, 0];
   const began = context.now;
+  const ended = Promise.withResolvers<void>();
   for (let number = 0; number < count; number++) {
     context.after(number * intervalMs, () => {
       const sent = context.now;
@@ -41,10 +43,12 @@ export async function measureLink(context: Clock, link: Path, train: PacketTrain
         duplicated += copies - 1;
         arrivals.push({ number, at: context.now });
         delays.set(number, context.now - sent);
+        if (arrivals.length === count) ended.resolve();
       });
     });
   }
-  await sleep(context, count * intervalMs + waitMs);
+  context.after(count * intervalMs + waitMs, ended.resolve);
+  await ended.promise;
   let [reordered, latest] = [0, -1];
   for (const { number } of arrivals) {
     if (number < latest) reordered++;
