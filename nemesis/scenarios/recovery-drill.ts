@@ -94,8 +94,27 @@ const withLostReplies = atOneNode('provokeRetries', ['shape', 'connections'], (c
   return cluster.loseReplies([...toPeers, ...toClients], random.pick([0.15, 0.25]));
 });
 
+/** Creates a round that stalls the whole cluster. See {@link Drill.provokeTimeouts}. */
+const withStall = (
+  needs: readonly Tolerated[],
+  stall: (cluster: ScenarioCluster, ms: number) => Promise<void>,
+): Round => ({
+  needs,
+  minNodes: needs.includes('shape') ? 2 : 1,
+  async run(drill, cluster) {
+    await drill.useAllNodes();
+    await drill.provokeTimeouts((ms) => stall(cluster, ms));
+  },
+});
+
 // In both lists, the rounds that expose the most common bugs, such as a late sync or an unsafe retry, occur twice.
-const WITH_ALL_NODES_DOWN: readonly Round[] = [
+const WITHOUT_A_MAJORITY: readonly Round[] = [
+  withStall(['pause'], (cluster, ms) => cluster.stallSyncs(cluster.nodes, ms)),
+  withStall(['shape'], async (cluster, ms) => {
+    const deliver = await cluster.hold(cluster.nodes.flatMap((node) => linksFrom(node, cluster.nodes)));
+    await cluster.sleep(ms);
+    await deliver();
+  }),
   beforeCrash([], async (drill, cluster) => {
     await drill.startOperations();
     if (cluster.tolerated.has('stop') && cluster.random.fraction() < 0.6)
@@ -164,7 +183,7 @@ export default scenario({
   needs: ['kill', 'disk'],
   // The weight is the highest of all scenarios, because no other one tries as many kinds of fault. A single server has
   // no replicas that could hide the damage, so it gains less from a drill.
-  swarmWeight: ({ nodes }) => (nodes > 1 ? 6 : 1.2),
+  swarmWeight: ({ nodes }) => (nodes > 1 ? 8 : 1.2),
   forSimulation: true,
   continuous: true,
   durationMs: DURATION_MS,
@@ -172,7 +191,7 @@ export default scenario({
   async run(cluster) {
     const { random, nodes, time, tolerated, keepsMajority } = cluster;
     const end = time.now() + (DURATION_MS - LAST_ROUND_MS) * 1e6;
-    const possible = [...(keepsMajority ? [] : WITH_ALL_NODES_DOWN), ...WITH_A_MAJORITY_UP].filter(
+    const possible = [...(keepsMajority ? [] : WITHOUT_A_MAJORITY), ...WITH_A_MAJORITY_UP].filter(
       ({ needs, minNodes = 1 }) => nodes.length >= minNodes && needs.every((need) => tolerated.has(need)),
     );
     if (keepsMajority && (nodes.length < 3 || possible.length === 0))

@@ -15,6 +15,11 @@ const FAULT_MS = [150, 1500] as const;
 /** The range of the time for which a node is separated from the others, which often outlasts their timeouts. */
 const SEPARATION_MS = [300, 2500] as const;
 /**
+ * The range of the time for which a whole cluster stalls. The longest stalls end just before the clients' default
+ * deadline, so that the clients still see how a server's own timeouts have dealt with their operations.
+ */
+const STALL_MS = [700, 2800] as const;
+/**
  * The pace of operations that are sent one by one. A caller's retries come within a few hundred milliseconds, so the
  * steps during a fault follow each other quickly, and the steps after it are spread over a longer time.
  */
@@ -47,6 +52,7 @@ const JUMP_MS = [1000, 200_000] as const;
  *   when two nodes may believe that they are the leader.
  * - `handOver`: another node is killed as the fault ends, so that the majority needs the node that has fallen behind.
  * - `restart`: a node restarts before the requests whose replies it lost are retried.
+ * - `shutdown`: a node is shut down gracefully while its operations are stalled.
  */
 const SHARES = {
   bareMajority: 0.85,
@@ -57,6 +63,7 @@ const SHARES = {
   calm: 0.35,
   handOver: 0.4,
   restart: 0.6,
+  shutdown: 0.35,
 } as const;
 
 /** A rare disk operation, which is a good moment for a crash. */
@@ -333,6 +340,37 @@ export class Drill {
     await this.#trickle(node, 'after');
   }
 
+  /**
+   * Keeps a burst of writes from completing until the nodes' timeouts have expired, lets the writes continue, and then
+   * reads. This shows whether a write takes effect although a node gave up on it, or takes effect twice.
+   *
+   * @param stall stalls the cluster for `ms` milliseconds, and resolves when that time has passed
+   */
+  async provokeTimeouts(stall: (ms: number) => Promise<void>): Promise<void> {
+    const cluster = this.#cluster;
+    const { clients, nodes, random } = cluster;
+    const node = await this.#target();
+    const shutsDown = cluster.tolerated.has('stop') && this.#happens(SHARES.shutdown);
+    const ms = shutsDown ? this.faultMs() : STALL_MS[0] + random.below(STALL_MS[1] - STALL_MS[0]);
+    const meanwhile = async (): Promise<void> => {
+      this.burst({ favorsWrites: true });
+      await cluster.sleep(SETTLE_MS);
+      const allowWrites = clients.readOnly(nodes);
+      if (shutsDown) await cluster.stop(node);
+      else await this.maybeJumpClock(node);
+      await stalled;
+      await cluster.restart(node);
+      await this.#leader(this.#resumeMs);
+      await cluster.sleep(SETTLE_MS);
+      await this.read();
+      allowWrites();
+    };
+    // Begin with some operations under way, so that the stall catches them at different steps.
+    await this.startOperations();
+    const stalled = stall(ms);
+    await Promise.all([stalled, meanwhile()]);
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     // Start all dead nodes at once, because each may be waiting for the others.
     for (const node of this.#cluster.nodes)
@@ -371,14 +409,14 @@ export class Drill {
   }
 
   /**
-   * Chooses the node for a fault, which is usually the leader. If the system reports no leader, the best guess is a
-   * node without which the system has stopped working, or else the first node, where a fixed primary usually runs.
+   * Chooses the node for a fault, which is usually the leader. If the system reports no leader, the best guess is the
+   * node at the center of the traffic, or else a node without which the system has stopped working.
    */
   async #target(): Promise<Node> {
     const cluster = this.#cluster;
     const { nodes, random } = cluster;
     const [needed] = this.#needed;
-    const guess = needed ?? random.pick([nodes[0], undefined]);
+    const guess = nodes.find(({ name }) => name === cluster.hub()) ?? needed;
     const leader = (await cluster.leader(undefined, 0).catch(orGiveUp)) ?? guess;
     return leader && this.#happens(SHARES.atLeader) ? leader : random.pick(nodes);
   }
