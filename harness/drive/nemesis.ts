@@ -195,8 +195,6 @@ export class Nemesis {
   #killFailed = false;
   /** Resolves when all of the plan's faults have ended. */
   #executions: Promise<unknown> = Promise.resolve();
-  /** The calls of {@link #restartLateExits} that later faults do not wait for. */
-  readonly #lateRestarts: Promise<void>[] = [];
 
   constructor(request: NemesisRequest) {
     this.#request = request;
@@ -314,7 +312,6 @@ export class Nemesis {
     }
     await Promise.all(heals);
     await this.#executions;
-    await Promise.all(this.#lateRestarts);
     // Restore the links even if a fault's own heal was incomplete.
     await withTimeout(time, this.#healTimeoutMs(), undefined, async () => {
       await cluster.network.setCuts([]);
@@ -384,10 +381,9 @@ export class Nemesis {
     if (signal.aborted) return;
     await this.#heal(fault);
     const restarts = this.#restartLateExits(fault, signal);
-    // A real process can take seconds to exit, and the next fault would find it half dead. A simulated program exits as
-    // soon as it sees the error, so the next fault does not have to wait.
-    if (this.#request.readiness.traits.hasVirtualTime) this.#lateRestarts.push(restarts);
-    else await restarts;
+    // A real process can take seconds to exit, and the next exclusive fault should not hit it in that state. A
+    // simulated program rarely exits late, so waiting for that would only leave less time for the other faults.
+    if (!this.#request.readiness.traits.hasVirtualTime) await restarts;
   }
 
   /**

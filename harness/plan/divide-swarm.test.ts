@@ -77,8 +77,8 @@ test('a swarm of Node programs begins with drills and different scenarios under 
     expect(one).toEqual([undefined, recovery, compaction, 'chaos', recovery, compaction, undefined, 'chaos']);
     const three = await scenariosOf(TOYKV);
     const other = expect.not.stringContaining('drill') as string;
-    expect(three).toEqual([undefined, recovery, compaction, recovery, other, other, undefined, recovery]);
-    expect(new Set([undefined, three[4], three[5]]).size).toBe(3);
+    expect(three).toEqual([undefined, recovery, compaction, recovery, other, recovery, undefined, other]);
+    expect(new Set([undefined, three[4], three[7]]).size).toBe(3);
     expect((await scenariosOf('raft')).join()).not.toContain('drill');
   }
 });

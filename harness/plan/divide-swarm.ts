@@ -35,7 +35,7 @@ const TOUR_PLACES = [0, 2, 3, 5, 6];
  * of fault. In the other tests, except for those with heavy load, the scenarios take turns.
  *
  * Each test of the tour gets half of the kinds that are left, and the last one gets the rest. The later tests get fewer
- * kinds because theirs are mostly network faults, whose probes take up to 6 s of the test.
+ * kinds because theirs are mostly network faults, which last longer because their probes take time.
  */
 const OPENING = { slots: 24, tour: [0, 6, 10] } as const;
 /**

@@ -42,6 +42,21 @@ test('a correct server passes, although scenarios cut its power and break its di
   );
 });
 
+test('the tour of a swarm has time to inject every kind of fault', async () => {
+  const toykv = join(import.meta.dirname, '../../../examples/toykv/system.ts');
+  const tour = testsOf().filter(({ roleForPrograms }) => typeof roleForPrograms?.faults === 'object');
+  const [supported, injected] = [new Set<string>(), new Set<unknown>()];
+  for (const options of tour) {
+    const prepared = await prepare(toykv, options);
+    const run = await runTest(prepared, { needsMap: false, environment: withReusedThreads(prepared) });
+    for (const kind of prepared.faultKinds ?? []) supported.add(kind);
+    for (const annotation of run.annotations)
+      if (annotation.name === 'fault' || annotation.name === 'skipped') injected.add(annotation.details.fault);
+  }
+  expect(supported.size).toBeGreaterThan(15);
+  expect([...supported.difference(injected)]).toEqual([]);
+});
+
 // Each of these bugs needs a fault at a different moment.
 test.each(['no-sync-at-start', 'ignores-log-error', 'keeps-torn-end', 'ignores-sync-error', 'replays-twice'])(
   'a swarm finds the bug %s',
