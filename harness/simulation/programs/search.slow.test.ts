@@ -51,7 +51,8 @@ test('the tour of a swarm has time to inject every kind of fault', async () => {
     const run = await runTest(prepared, { needsMap: false, environment: withReusedThreads(prepared) });
     for (const kind of prepared.faultKinds ?? []) supported.add(kind);
     for (const annotation of run.annotations)
-      if (annotation.name === 'fault' || annotation.name === 'skipped') injected.add(annotation.details.fault);
+      if (annotation.name === 'fault' || annotation.name === 'skipped')
+        injected.add(annotation.details?.fault);
   }
   expect(supported.size).toBeGreaterThan(15);
   expect([...supported.difference(injected)]).toEqual([]);
