@@ -38,6 +38,23 @@ test('a value from the future contradicts the write that had not begun', () => {
   expect(describe(shown)[0]).toContain('4.0 ms before client 1 began write 9');
 });
 
+test('a read that only shows the order of two appends is not blamed for a cycle', () => {
+  const append = (element: number): string => `txn [["append","x",${element}]]`;
+  const read = (list: string): string => `|─ txn [["r","x",null]] → [["r","x",${list}]] ─|`;
+  const slow = `|─ ${append(1)} ${'─'.repeat(130)}|`;
+  const shown = proof(
+    'list-append',
+    [
+      `n2 ${slow}`,
+      `n2   |─ ${append(2)} ─|`,
+      `n1 ${' '.repeat(50)}${read('[]')}`,
+      `n3 ${' '.repeat(slow.length + 5)}${read('[1,2]')}`,
+    ].join('\n'),
+  );
+  expect(shown.operations.map(({ node }) => node)).toContain('n3');
+  expect(shown.impossible.node).toBe('n1');
+});
+
 test('a compare-and-set counts as the origin of the value that it wrote', () => {
   const shown = proof('cas-register', 'A |─ write 1 ─| |─ cas [1,9] → true ─| |─ write 5 ─| |─ read → 9 ─|');
   expect(describe(shown).at(-1)).toContain('gets 9, the value of client 0’s cas');

@@ -58,7 +58,7 @@ export function proofOf(counterexample: Counterexample): Proof | undefined {
   const operations = counterexample.operations.toSorted((a, b) => a.call - b.call || a.id - b.id);
   const { anomaly } = counterexample;
   const states = statesOf(anomaly, operations);
-  const impossible = operations.find(({ id }) => id === anomaly.impossible) ?? lastToReturn(operations);
+  const impossible = operations.find(({ id }) => id === anomaly.impossible) ?? lastToReturn(suspectsAmong(operations, anomaly));
   if (impossible === undefined) return undefined;
   const holds = holdsOf(counterexample, impossible);
   const chain = chainOf(counterexample);
@@ -110,6 +110,20 @@ export function replyOf({ formatList, counterexample }: Proof, operation: ShownO
     f === 'write' ? `${key} = ${String(input)}` : `${key}`,
   );
   return formatResponse(operation, 24, formatList, new Set(operation.f === 'watch' ? events : named));
+}
+
+/**
+ * Returns the operations whose results may be wrong. If reads are part of the anomaly's dependency cycle, these are the
+ * operations that made them. A counterexample can also contain a correct read, which only shows the order of two writes.
+ */
+function suspectsAmong(
+  operations: readonly ShownOperation[],
+  { cycle = [] }: Counterexample['anomaly'],
+): readonly ShownOperation[] {
+  const readers = operations.filter(({ id }) =>
+    cycle.some(({ kind, from, to }) => (kind === 'rw' && from === id) || (kind === 'wr' && to === id)),
+  );
+  return readers.length > 0 ? readers : operations;
 }
 
 /**
