@@ -15,6 +15,7 @@ import { inNamespaces } from '../provision/local/enter-namespace.ts';
 import type { RuntimeName } from '../runtime.ts';
 import { errorLine } from '../support/inspect-error.ts';
 import type { Interrupts } from '../support/interrupt.ts';
+import { releaseCore } from '../support/one-core.ts';
 import { printError } from '../support/output.ts';
 import type { ChildFunctions, Failure, ParentFunctions } from './child-protocol.ts';
 
@@ -48,6 +49,7 @@ export class Child implements AsyncDisposable {
   readonly #ended: Promise<void>;
 
   constructor({ runtime = 'local', interrupts = {}, showsOutput = false, ...functions }: ChildOptions) {
+    releaseCore();
     const child = (this.#process = start(runtime === 'local', showsOutput));
     let stderr = '';
     child.stderr?.setEncoding('utf8').on('data', (text: string) => {

@@ -1,5 +1,6 @@
 /** Simulates the CPUs. Each program has a real thread, which runs only while the simulation is waiting for it. */
 import { MessageChannel, receiveMessageOnPort, Worker, type MessagePort } from 'node:worker_threads';
+import { noteTurn } from '../../support/one-core.ts';
 import { Mailbox } from './mailbox.ts';
 import type { ProgramCall, Event, Launch } from './protocol.ts';
 
@@ -105,6 +106,7 @@ export class Thread {
    * thread does not hand control back.
    */
   turn(events: readonly Event[]): readonly ProgramCall[] | undefined {
+    noteTurn();
     this.#mailbox.send(events);
     let since: NodeJS.CpuUsage | undefined;
     for (let seconds = 0; seconds < MAX_SILENCE_SECONDS || isDebugged(); seconds++) {

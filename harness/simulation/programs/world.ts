@@ -2,6 +2,7 @@
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { CLIENTS, type Network } from '../../runtime.ts';
+import { releaseCore } from '../../support/one-core.ts';
 import { SimulatedNetwork } from '../network.ts';
 import { Tcp } from '../tcp.ts';
 import type { Timeline } from '../timeline.ts';
@@ -117,6 +118,7 @@ export class ProgramWorld extends SimulatedNetwork implements Disposable {
   /** Terminates the threads of all programs. */
   [Symbol.dispose](): void {
     this.#trace.end();
+    releaseCore();
     for (const machine of this.machines) {
       machine.onEnd.clear();
       machine.kill();
