@@ -103,7 +103,9 @@ class Log {
     await syncDirectory(join(directory, '..'));
     const files = await listFiles();
     const numbers = (kind) =>
-      [...new Set(files.filter((file) => file.kind === kind).map((file) => file.number))].sort((a, b) => a - b);
+      [...new Set(files.filter((file) => file.kind === kind).map((file) => file.number))].sort(
+        (a, b) => a - b,
+      );
     let base = 0;
     for (const number of numbers('snapshot').reverse()) {
       const records = await readCopies(files, 'snapshot', number);
@@ -291,13 +293,15 @@ function call(node, method, message) {
     }, RPC_MS);
     request.on('close', () => clearTimeout(timer));
     request.on('error', (error) => {
-      if (bug('reset-counts-as-delivered') && method === 'accept' && error.code === 'ECONNRESET') resolve({ ok: true });
+      if (bug('reset-counts-as-delivered') && method === 'accept' && error.code === 'ECONNRESET')
+        resolve({ ok: true });
       else reject(error);
     });
     request.on('response', (response) => {
       lastHeard[node] = now();
       readJson(response).then(
-        (body) => (response.statusCode === 200 ? resolve(body) : reject(new Error(`status ${response.statusCode}`))),
+        (body) =>
+          response.statusCode === 200 ? resolve(body) : reject(new Error(`status ${response.statusCode}`)),
         reject,
       );
     });
@@ -430,7 +434,8 @@ function read(key, deadline) {
   const proposer = proposerOf(key);
   if (proposer.nextRead) return proposer.nextRead;
   const round = (proposer.lastRead ?? Promise.resolve()).then(() => {
-    if (bug('read-joins-running-round')) return readRound(key, deadline).finally(() => (proposer.nextRead = undefined));
+    if (bug('read-joins-running-round'))
+      return readRound(key, deadline).finally(() => (proposer.nextRead = undefined));
     proposer.nextRead = undefined;
     return readRound(key, deadline);
   });

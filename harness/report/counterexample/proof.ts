@@ -58,7 +58,9 @@ export function proofOf(counterexample: Counterexample): Proof | undefined {
   const operations = counterexample.operations.toSorted((a, b) => a.call - b.call || a.id - b.id);
   const { anomaly } = counterexample;
   const states = statesOf(anomaly, operations);
-  const impossible = operations.find(({ id }) => id === anomaly.impossible) ?? lastToReturn(suspectsAmong(operations, anomaly));
+  const impossible =
+    operations.find(({ id }) => id === anomaly.impossible) ??
+    lastToReturn(suspectsAmong(operations, anomaly));
   if (impossible === undefined) return undefined;
   const holds = holdsOf(counterexample, impossible);
   const chain = chainOf(counterexample);
