@@ -299,3 +299,18 @@ test('a pause that a kill overtakes does not leave the scenario unconfirmed', as
   });
   expect(evidence.outcome).toBe('confirmed');
 });
+
+test('a node that is still shutting down when its scenario ends is restarted after it has exited', async () => {
+  let stopped: Promise<Node> | undefined;
+  const { remaining } = await runScenario(async (cluster) => {
+    const node = cluster.nodes[0] as Node;
+    node.stop = async () => {
+      await new Promise((resolve) => setTimeout(resolve, 20));
+      await node.kill();
+      return 'ended';
+    };
+    stopped = cluster.stop(node).then(() => node);
+  });
+  expect(remaining).toEqual([]);
+  expect(await (await stopped)?.state()).toBe('running');
+});

@@ -109,16 +109,20 @@ async function takeDown(
 ): Promise<void> {
   if (nodes.length === 0) return;
   const { context, down, effects, observations } = state;
+  let applying: Promise<void> | undefined;
   for (const node of nodes) {
     down.add(node);
     effects.set(node, async () => {
+      // The scenario can end while a node is still shutting down. Restarting it before it has exited would do nothing.
+      if (applying) await applying.catch(() => {});
       await undo(node);
       down.delete(node);
     });
   }
   const undos = nodes.map((node) => effects.get(node));
   markAffected(state, nodes);
-  await actOn(verb, nodes, apply);
+  await (applying = actOn(verb, nodes, apply));
+  applying = undefined;
   noteStep(state, verb, nodes, actsAs);
   const evidence = await evidenceOfState(context.time, nodes, leaves);
   if (evidence.outcome === 'confirmed') observations.saw(...nodes.map(({ name }) => `${name} ${leaves}`));
