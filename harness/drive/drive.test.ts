@@ -821,6 +821,40 @@ test('a program that exits soon after a fault which may be the reason is restart
   expect((await driven(plan, { faults: [wearOut(false)] })).summary.crashes).toHaveLength(1);
 });
 
+test.each([
+  ['a scenario', { injectionMs: 9000 }],
+  ['a fault that is slow to inject', {}],
+])('a program that exits late has not crashed, even if %s follows until the phase ends', async (_, more) => {
+  const evidence = { outcome: 'confirmed', how: 'probed' } as const;
+  const common = { about: 'for a test', needs: [], variants: ['once'] };
+  const wearOut: Fault = {
+    ...common,
+    name: 'wear-out',
+    mayEndPrograms: true,
+    inject: async ({ nodes: [node], time }) => ({
+      what: 'n1',
+      nodes: ['n1'],
+      evidence,
+      heal: async () => void time.after(2000, () => void node?.kill()),
+    }),
+  };
+  const next: Fault = {
+    ...common,
+    ...more,
+    name: 'next',
+    async inject({ time, signal }) {
+      await time.sleep(20_000, signal).catch(() => {});
+      return { what: 'nothing', nodes: [], evidence, finished: true, heal: async () => {} };
+    },
+  };
+  const faults = [scheduled(0, 'wear-out', 1000, 500), scheduled(1, 'next', 2000, 500)].map((one) => ({
+    ...one,
+    exclusive: true as const,
+  }));
+  const { summary, annotations } = await driven({ faults, quorum: 'always' }, { faults: [wearOut, next] });
+  expect([summary.crashes, violationsIn(annotations)]).toEqual([[], []]);
+});
+
 test('a program that takes long to exit after a fault has not crashed, unless it was ready in between', async () => {
   const crashes = async (exitsAfterMs: number, isReadyMeanwhile: boolean) => {
     let isExiting = false;

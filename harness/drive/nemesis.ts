@@ -7,6 +7,7 @@ import {
   type FaultContext,
   type Features,
   type Injection,
+  isScenario,
   roleIn,
   type ScenarioContext,
 } from '../fault.ts';
@@ -381,9 +382,21 @@ export class Nemesis {
     if (signal.aborted) return;
     await this.#heal(fault);
     const restarts = this.#restartLateExits(fault, signal);
-    // A real process can take seconds to exit, and the next exclusive fault should not hit it in that state. A
-    // simulated program rarely exits late, so waiting for that would only leave less time for the other faults.
-    if (!this.#request.readiness.traits.hasVirtualTime) await restarts;
+    if (this.#waitsForLateExits()) await restarts;
+  }
+
+  /**
+   * Returns whether an exclusive fault must wait until no program can exit because of an earlier fault. The wait takes
+   * much of a short test, so it is omitted in the simulation, where programs rarely exit late. It is still needed if
+   * such an exit could cost the majority, or if a scenario would keep the node from being restarted.
+   */
+  #waitsForLateExits(): boolean {
+    const { readiness, faults, plan } = this.#request;
+    return (
+      !readiness.traits.hasVirtualTime ||
+      faults.some(isScenario) ||
+      plan.faults.some((scheduled) => keepsMajority(plan, scheduled))
+    );
   }
 
   /**
@@ -432,8 +445,12 @@ export class Nemesis {
       this.#lastInjection = this.#lastInjection.then(async () => {
         for (const node of nodes) {
           const isAffected = this.#activeFaults.nodesAffectedBy(['kill']).has(node.name);
-          if (signal.aborted || isAffected || (await node.state().catch(() => undefined)) !== 'dead')
+          if (isAffected || (await node.state().catch(() => undefined)) !== 'dead') continue;
+          if (signal.aborted) {
+            // A long injection may have delayed this check, so the exit must still be expected after the phase.
+            this.#mayExitUntil.set(node.name, time.now() + lateExitMs * 1e6);
             continue;
+          }
           this.#annotate('step', `${node.name} exited after ${scheduled.fault} and is being restarted`, {
             nodes: [node.name],
             details: { fault: scheduled.fault, number: scheduled.number },
