@@ -58,9 +58,8 @@ export function proofOf(counterexample: Counterexample): Proof | undefined {
   const operations = counterexample.operations.toSorted((a, b) => a.call - b.call || a.id - b.id);
   const { anomaly } = counterexample;
   const states = statesOf(anomaly, operations);
-  const impossible =
-    operations.find(({ id }) => id === anomaly.impossible) ??
-    lastToReturn(suspectsAmong(operations, anomaly));
+  const withId = (id: number | undefined) => operations.find((operation) => operation.id === id);
+  const impossible = withId(blamedIn(anomaly, (id) => withId(id)?.return ?? 0)) ?? lastToReturn(operations);
   if (impossible === undefined) return undefined;
   const holds = holdsOf(counterexample, impossible);
   const chain = chainOf(counterexample);
@@ -115,17 +114,16 @@ export function replyOf({ formatList, counterexample }: Proof, operation: ShownO
 }
 
 /**
- * Returns the operations whose results may be wrong. If reads are part of the anomaly's dependency cycle, these are the
- * operations that made them. A counterexample can also contain a correct read, which only shows the order of two writes.
+ * Returns the ID of the operation whose result is wrong, if the anomaly identifies one. For a dependency cycle, it is
+ * the last operation to return among those whose reads are part of the cycle. A counterexample can also contain a
+ * correct read, which only shows the order of two writes.
  */
-function suspectsAmong(
-  operations: readonly ShownOperation[],
-  { cycle = [] }: Counterexample['anomaly'],
-): readonly ShownOperation[] {
-  const readers = operations.filter(({ id }) =>
-    cycle.some(({ kind, from, to }) => (kind === 'rw' && from === id) || (kind === 'wr' && to === id)),
-  );
-  return readers.length > 0 ? readers : operations;
+export function blamedIn(
+  { impossible, cycle = [] }: Pick<Counterexample['anomaly'], 'impossible' | 'cycle'>,
+  returnTimeOf: (id: number) => number,
+): number | undefined {
+  const readers = cycle.flatMap(({ kind, from, to }) => (kind === 'rw' ? [from] : kind === 'wr' ? [to] : []));
+  return impossible ?? readers.toSorted((a, b) => returnTimeOf(a) - returnTimeOf(b)).at(-1);
 }
 
 /**

@@ -6,6 +6,7 @@ import { escapeControls } from 'knossos-js/results';
 import { leaves } from '../../record/leaves.ts';
 import { mainPhase } from '../../record/main-phase.ts';
 import { accusedKeys } from '../counterexample/accused-keys.ts';
+import { blamedIn } from '../counterexample/proof.ts';
 import { html, render, trusted, type Html } from '../markup/html.ts';
 import { nodeIntervals } from '../nodes/intervals.ts';
 import { formatReport, reportsOf } from '../nodes/reports.ts';
@@ -147,6 +148,10 @@ function manifestOf(
 ): Omit<Manifest, 'context' | 'keys' | 'errors' | 'words' | 'keysOfWords' | 'nullCode'> {
   const { plan, history, annotations } = run;
   const rowOf = (id: number): number => lowerBound(0, rows.length, (row) => (rows[row] as number) < id);
+  const blame = (anomaly: Anomaly): { impossible?: number } => {
+    const id = blamedIn(anomaly, (one) => history.operation(one).returnTime);
+    return id === undefined ? {} : { impossible: rowOf(id) };
+  };
   return {
     length: rows.length,
     gaps: gapsOf(history, rows),
@@ -176,7 +181,7 @@ function manifestOf(
       kind: formatName(anomaly.kind, 80),
       explanation: escapeControls(summaryOf(anomaly)),
       operations: anomaly.operations.map(rowOf),
-      ...(anomaly.impossible !== undefined && { impossible: rowOf(anomaly.impossible) }),
+      ...blame(anomaly),
       arrows: (anomaly.chain ?? []).flatMap(({ operation, readFrom, missed }) =>
         [...readFrom, ...missed].map((write, i) => ({
           from: rowOf(write),
