@@ -10,7 +10,7 @@ import { tryOne, type Trial } from './try-one.ts';
 
 test('a swarm that passes reports the totals of its tests, and the faults that never occurred', async () => {
   using folder = scratch();
-  const options = { runtime: 'sim', nemesis: 'swarm', time: 30_000, seed: 1, results: folder.path } as const;
+  const options = { runtime: 'sim', nemesis: 'swarm', time: 23_000, seed: 1, results: folder.path } as const;
   const tests = await Array.fromAsync(searchSwarm({ system: 'raft', options }), ({ run }) => run as Run);
   const { result, plan } = await testSystem({ system: 'raft', options }, { print() {} });
 
@@ -24,6 +24,7 @@ test('a swarm that passes reports the totals of its tests, and the faults that n
   expect(kills).toBeGreaterThan(0);
   expect(plan.swarm).toMatchObject({ tests: 2, undecided: 0, operations, faults: { kill: kills } });
   const [never] = Object.entries(plan.swarm?.faults ?? {}).find(([, count]) => count === 0) ?? [];
+  expect(never).toBeDefined();
   expect(result.sentence).toMatch(`2 tests with ${operations.toLocaleString('en-US')} operations`);
   expect(result.sentence).toMatch(new RegExp(`${kills} × kill.*Never injected: .*${never}`));
 }, 300_000);
