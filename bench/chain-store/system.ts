@@ -12,7 +12,7 @@ export default defineSystem({
   limits: { silence: 'any' },
   fixedLeader: true,
   leaders: async (nodes) => nodes.filter(({ name }) => name === 'n1').map(({ name }) => ({ node: name })),
-  // The command above each bug reports a violation, and passes if `--bug` is omitted.
+  // At commit 00e223c5, the command above each bug reports a violation, and passes if `--bug` is omitted.
   bugs: {
     // labrys test ./bench/chain-store/system.ts --runtime sim --time 15s --bug retry-overtakes-sync \
     //   --nemesis slow-disk,power-failure --seed 2

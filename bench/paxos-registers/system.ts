@@ -7,7 +7,7 @@ export default defineSystem({
   about: 'registers that are replicated without a leader, by one instance of CASPaxos for each key',
   ports: { http: 8080 },
   rate: 60,
-  // The command above each bug reports a violation, and passes if `--bug` is omitted.
+  // At commit 00e223c5, the command above each bug reports a violation, and passes if `--bug` is omitted.
   bugs: {
     // labrys test ./bench/paxos-registers/system.ts --runtime sim --bug startup-snapshot-unsynced \
     //   --nemesis lost-names:all --nemesis-interval 2s --time 15s --quorum always --seed 2

@@ -17,7 +17,8 @@ async function request(node: Node, path: string, message: object, signal: AbortS
 
 /**
  * A replicated server with a fixed primary, for use in the benchmarks. The backups serve reads and forward writes, and
- * the primary recognizes repeated requests. The comment above each bug gives a command that finds it.
+ * the primary recognizes repeated requests. The comment above each bug gives a command that found it at commit
+ * 00e223c5.
  */
 export default defineSystem({
   name: 'primary-store',

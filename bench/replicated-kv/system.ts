@@ -21,6 +21,7 @@ export default defineSystem({
   name: 'replicated-kv',
   rate: 60,
   ports: { http: 8080 },
+  // The command above each bug found it at commit 00e223c5. Later versions may need another seed.
   bugs: {
     // labrys test ./bench/replicated-kv/system.ts --runtime sim --time 15s --bug rotation-not-synced
     //   --nemesis lost-names:all --seed 1

@@ -20,6 +20,7 @@ export default defineSystem({
   name: 'two-phase-lists',
   ports: { http: 8080 },
   rate: 60,
+  // The command above each bug found it at commit 00e223c5. Later versions may need another seed.
   bugs: {
     // labrys test ./bench/two-phase-lists/system.ts --runtime sim --time 15s --bug unreachable-means-abort --nemesis flaky,reset --seed 3
     'unreachable-means-abort': 'a participant presumes an abort if its request for the outcome fails',

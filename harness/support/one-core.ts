@@ -12,14 +12,14 @@ import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { isMainThread } from 'node:worker_threads';
 
-/** The affinity is reviewed after every this many turns. A shorter simulation is not worth running `taskset` for. */
+/** The number of turns between two reviews of the affinity. A shorter simulation would gain nothing from one. */
 const TURNS = 500;
 /**
  * If the process gets less than `share` of its core during a period of at least `ms` milliseconds, it is competing with
  * another process. It then lets Linux choose the cores for the next `pauseMs` milliseconds.
  */
 const CONTENTION = { share: 0.7, ms: 400, pauseMs: 5000 } as const;
-/** How often to run `taskset`, which fails halfway if one of the threads exits in the meantime. */
+/** How many times to try `taskset`, which fails halfway if one of the threads exits in the meantime. */
 const TRIES = 3;
 /** The position of the field `processor` in `/proc/PID/stat`, counting from the field after the command's name. */
 const PROCESSOR_FIELD = 36;
