@@ -15,7 +15,7 @@ async function post<Result>(node: Node, path: string, body: object, signal: Abor
 /**
  * A key-value store that is replicated with Raft, for use in the benchmarks. Without a bug, it is linearizable.
  * Like most implementations of Raft, it assumes that synced data stays intact, so it makes no guarantees under
- * `bit-flips` and `truncated-files`. The command above each bug shows a violation.
+ * `bit-flips` and `truncated-files`.
  */
 export default defineSystem({
   name: 'replicated-kv',
