@@ -42,7 +42,7 @@ test('a correct server passes, although scenarios cut its power and break its di
   );
 });
 
-test('the tour of a swarm has time to inject every kind of fault', async () => {
+test('the tour of a swarm has time to attempt every kind of fault, and most of its planned faults', async () => {
   const toykv = join(import.meta.dirname, '../../../examples/toykv/system.ts');
   const tour = testsOf().filter(({ roleForPrograms }) => typeof roleForPrograms?.faults === 'object');
   const [supported, injected] = [new Set<string>(), new Set<unknown>()];
@@ -50,9 +50,11 @@ test('the tour of a swarm has time to inject every kind of fault', async () => {
     const prepared = await prepare(toykv, options);
     const run = await runTest(prepared, { needsMap: false, environment: withReusedThreads(prepared) });
     for (const kind of prepared.faultKinds ?? []) supported.add(kind);
-    for (const annotation of run.annotations)
-      if (annotation.name === 'fault' || annotation.name === 'skipped')
-        injected.add(annotation.details?.fault);
+    const attempted = run.annotations.flatMap((one) =>
+      one.name === 'fault' || one.name === 'skipped' ? [one.details?.fault] : [],
+    );
+    for (const kind of attempted) injected.add(kind);
+    expect(attempted.length / run.plan.faults.length).toBeGreaterThan(0.75);
   }
   expect(supported.size).toBeGreaterThan(15);
   expect([...supported.difference(injected)]).toEqual([]);
