@@ -27,7 +27,7 @@ export { commandPath } from './support/command-path.ts';
 export { checkInterpreter, missingCommand } from './support/missing-command.ts';
 
 // Exports for writing clients.
-export { clientFor, clientsOn, NotApplied } from './client.ts';
+export { clientFor, clientsOn, NotApplied, Violation } from './client.ts';
 export type { Call, Client, ClientBinding, Connection, Session } from './client.ts';
 export { HttpClient, type HttpReply, type HttpRequest } from './support/http.ts';
 export { onLines, parseAddress } from './support/sockets.ts';

@@ -3,6 +3,7 @@
  * write your own.
  */
 export { extent, extentsByKind, passive, type Effect } from './extent.ts';
+export { AFTERMATH_NS, isCloseTo, type Occasion } from './disturbance.ts';
 export { histogram, quantiles } from './histogram.ts';
 export { FAIL, INFO, OK } from './history/outcome-codes.ts';
 export { rowsByKey } from './history/table.ts';

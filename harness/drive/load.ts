@@ -2,6 +2,7 @@ import { inspect } from 'node:util';
 import type { Key, Operations, Outcome } from 'knossos-js';
 import type { Call, Client } from '../client.ts';
 import { EnvironmentError, UsageError } from '../errors.ts';
+import { noAnswerIn } from '../record/error-kinds.ts';
 import type { Phase } from '../record/plan.ts';
 import type { Random } from '../random.ts';
 import type { Recorder } from '../record/recorder.ts';
@@ -177,6 +178,11 @@ export class Load {
   /** The errors that the user can probably fix. See {@link OperationErrors.lines}. */
   get errors(): readonly string[] {
     return [...this.#errors.lines, ...(this.#sessions?.couldNotMove ? [TOKEN_UNUSED] : [])];
+  }
+
+  /** See {@link OperationErrors.classified}. */
+  get classifiedErrors(): OperationErrors['classified'] {
+    return this.#errors.classified;
   }
 
   /** The time at which each node's clients first used another node. See {@link ClientNodes.usedOthersSince}. */
@@ -501,6 +507,7 @@ export class Load {
   #onError(operation: Operation, error: unknown): void {
     const isNoEffect = isNotApplied(error) || operation.requests.areAllUnsent;
     const isLate = operation.ended;
+    this.#errors.classify(error, isNoEffect || operation.isRead);
     if (!isLate) this.#countError(operation.f, error);
     if (isNoEffect) this.#onNoEffect(operation, messageOf(error));
     else if (isLate) this.#onLateAnswer(operation, 'info', undefined, messageOf(error));
@@ -675,6 +682,3 @@ function missingOperation({ binding }: LoadRequest, f: string, client: object): 
     },
   );
 }
-
-/** Returns the error message for an operation that has received no response for `ms` milliseconds. */
-const noAnswerIn = (ms: number): string => `no answer in ${ms} ms`;

@@ -552,6 +552,7 @@ export class Nemesis {
       finished,
       leaves: fault.leaves,
       needs: fault.needs,
+      outsideFaultModel: fault.outsideFaultModel,
     };
     log({ number, fault: scheduled.fault, variant, what, nodes, evidence });
     if (finished) this.#checkNodesAfter(injection);

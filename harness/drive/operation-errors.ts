@@ -1,5 +1,6 @@
 import { isMistake } from '../support/inspect-error.ts';
 import type { Time } from '../time.ts';
+import { isNotApplied } from './operation.ts';
 import { explain, messageOf } from './timeout.ts';
 
 /** The number of calls that must fail in the same way before the run is aborted. */
@@ -15,6 +16,20 @@ const STARTUP_MS = 5000;
  */
 const MAX_KINDS = 100;
 const MAX_LINES = 5;
+/** At most this many messages are kept for each list of {@link OperationErrors.classified}. */
+const MAX_CLASSIFIED = 5000;
+/** Matches the codes with which Node and `fetch` report that a connection could not be opened or was lost. */
+const CONNECTION_FAILURE = /^(ECONN|EPIPE$|ETIMEDOUT$|E(HOST|NET)UNREACH$|ENOTFOUND$|EAI_AGAIN$|UND_ERR_)/;
+
+/** Returns an error and the first few of its causes. */
+function withCauses(error: unknown, depth = 0): (Error & { code?: unknown; unexpected?: unknown })[] {
+  return error instanceof Error && depth < 4 ? [error, ...withCauses(error.cause, depth + 1)] : [];
+}
+
+/** Returns whether an error says that the system declined an operation in the normal course of its work. */
+const isRefusal = (error: unknown): boolean =>
+  isNotApplied(error) &&
+  !withCauses(error).some(({ code, unexpected }) => unexpected || CONNECTION_FAILURE.test(String(code)));
 
 interface ErrorCount {
   /**
@@ -41,6 +56,8 @@ export class OperationErrors {
   readonly #time: Pick<Time, 'now'>;
   readonly #began: number;
   readonly #operations = new Map<string, OperationCount>();
+  readonly #unexpected = new Set<string>();
+  readonly #violating = new Set<string>();
   #ok = 0;
 
   constructor(time: Pick<Time, 'now'>) {
@@ -66,6 +83,25 @@ export class OperationErrors {
     if (known) known.count++;
     else if (operation.errors.size < MAX_KINDS)
       operation.errors.set(kind, { message: explain(error), isMistake: isMistake(error), count: 1 });
+  }
+
+  /**
+   * Notes what the history cannot tell about an error that a client threw. `isFail` says whether the operation is
+   * recorded as `fail`.
+   */
+  classify(error: unknown, isFail: boolean): void {
+    // The name identifies the class, because a user's file may import another copy of this package.
+    const isViolation = withCauses(error).some(({ name }) => name === 'Violation');
+    const messages = isViolation ? this.#violating : isFail && !isRefusal(error) && this.#unexpected;
+    if (messages && messages.size < MAX_CLASSIFIED) messages.add(messageOf(error));
+  }
+
+  /** The messages that {@link classify} has noted, as details for the annotation that ends the run. */
+  get classified(): { unexpectedErrors?: string[]; violatingErrors?: string[] } {
+    return {
+      ...(this.#unexpected.size > 0 && { unexpectedErrors: [...this.#unexpected] }),
+      ...(this.#violating.size > 0 && { violatingErrors: [...this.#violating] }),
+    };
   }
 
   /**

@@ -235,7 +235,8 @@ export class RunDriver {
         recorder.annotate('coarse', `the event loop lagged by up to ${loop.maxMs} ms`, {
           details: { ...loop },
         });
-      recorder.annotate('phase', 'end', { details: { usedOthersSince: this.#load.usedOthersSince } });
+      const { usedOthersSince, classifiedErrors } = this.#load;
+      recorder.annotate('phase', 'end', { details: { usedOthersSince, ...classifiedErrors } });
     });
     return {
       interrupted: signal.aborted,

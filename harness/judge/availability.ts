@@ -59,6 +59,7 @@ export function availabilityFindings(
       seen: percent(share),
       enough,
       isBasic: true,
+      isBadNews: true,
       shortfall: `availability was ${percent(share)}, but ${percent(least)} is required: ${count(unavailable.operations)} of ${plural(metrics.operations, 'operation')} did not succeed in time. The first was ${unavailable.first}.`,
       ...(!enough && crashes.length === 0 && { isViolation: true }),
     },

@@ -2,7 +2,8 @@ import { linearizable, register, setFull, tabulate, type HistoryEvent } from 'kn
 import { expect, test } from 'vitest';
 import type { Annotation } from '../record/annotations.ts';
 import type { AnyWorkload } from '../workload.ts';
-import { check, disturbancesIn, firstViolation } from './check.ts';
+import { check, firstViolation } from './check.ts';
+import { disturbancesIn } from './explanations.ts';
 import { historyOfSmallRun } from './testing/small-run.ts';
 
 const operation = (at: number, f: string, value: unknown): readonly HistoryEvent[] => {

@@ -1,11 +1,11 @@
 /** This file is the only place where a workload's checkers are called. */
-import type { Disturbance, ModelName } from 'knossos-js';
+import type { ModelName } from 'knossos-js';
 import { processorTime } from 'knossos-js/results';
 import type { AnyWorkload } from '../workload.ts';
 import { anomalySentence } from './anomaly-sentence.ts';
 import { checkedOf, type Checked } from './checked.ts';
 import { annotationsNamed, type Annotation, type ReadHistory } from '../record/annotations.ts';
-import { disturbingFaults, recordedFaults } from '../record/recorded-faults.ts';
+import { disturbancesIn } from './explanations.ts';
 import { checkProperties } from './properties.ts';
 
 /** The workload, options and models that a history is checked against. */
@@ -14,6 +14,8 @@ export interface Subject {
   readonly options: Readonly<Record<string, unknown>>;
   readonly models: readonly ModelName[];
   readonly nodes: readonly string[];
+  /** How long the system may take to replace a leader, if it says so. */
+  readonly electionSeconds?: number | undefined;
 }
 
 export interface CheckBudget {
@@ -30,7 +32,7 @@ type Recorded = Pick<ReadHistory, 'history' | 'annotations'>;
 
 /** Checks a history with one of the workload's checkers. `checker` is its index in the workload's list. */
 export async function check(
-  { workload, options, models, nodes }: Subject,
+  { workload, options, models, nodes, electionSeconds }: Subject,
   checker: number,
   { history, annotations }: Recorded,
   { deadline, memoryBytes, defersMap, processorMs }: CheckBudget,
@@ -45,7 +47,7 @@ export async function check(
     defersMap,
     nodes,
     healedAt: healedAt(annotations, workload),
-    faults: disturbancesIn(annotations),
+    faults: disturbancesIn(annotations, electionSeconds),
   };
   return checkedOf(await selected.check(history, context), history, annotations);
 }
@@ -59,30 +61,6 @@ function healedAt(annotations: readonly Annotation[], { final }: AnyWorkload): n
   const phases = annotationsNamed(annotations, 'phase');
   if (phases.length === 0) return -Infinity;
   return (final && phases.find(({ what }) => what === 'final')?.time) ?? Infinity;
-}
-
-/** The maximum time that Labrys takes to detect a crash, in nanoseconds. */
-const CRASH_NOTICED = 5e9;
-
-/**
- * Returns the periods in which faults or crashes may have affected the nodes. Network faults and scenarios can affect
- * more nodes than their annotations list. A failed injection is assumed to last forever, because its effects are
- * unknown and nothing has undone them.
- */
-export function disturbancesIn(annotations: readonly Annotation[]): Disturbance[] {
-  const faults = disturbingFaults(recordedFaults(annotations)).map((fault): Disturbance => {
-    const { from, to = Infinity, nodes, needs = [], isScenario, tookEffect, evidence } = fault;
-    if (!tookEffect && evidence.outcome === 'indeterminate')
-      return { from: from * 1e9, to: Infinity, isClock: true };
-    const isLocal = nodes.length > 0 && !isScenario && !needs.includes('cut') && !needs.includes('shape');
-    return { from: from * 1e9, to: to * 1e9, ...(isLocal && { nodes }), isClock: needs.includes('clock') };
-  });
-  const crashes = annotationsNamed(annotations, 'crash').map(({ time, nodes }) => ({
-    from: time - CRASH_NOTICED,
-    to: Infinity,
-    nodes,
-  }));
-  return [...faults, ...crashes];
 }
 
 /**

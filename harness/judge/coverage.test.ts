@@ -19,17 +19,12 @@ test('the coverage is what a comparison of each operation with each fault gives'
     fc.property(
       fc.array(operation, { maxLength: 12 }),
       fc.array(interval, { maxLength: 4 }),
-      fc.array(fc.nat(60), { maxLength: 1 }),
-      (drawn, faults, crashes) => {
+      (drawn, faults) => {
         const operations = drawn.toSorted((a, b) => a.at - b.at);
         const { history, annotations } = historyOfSmallRun({ operations, faults });
         const during = (from: number, to: number) =>
           operations.filter(({ at, seconds }) => at <= to && from <= at + seconds);
-        const coverage = coverageOf(
-          history,
-          recordedFaults(annotations),
-          crashes.map((at) => at * 1e9),
-        );
+        const coverage = coverageOf(history, recordedFaults(annotations));
 
         const overlapped = new Set(faults.flatMap(({ from, to }) => during(from, to)));
         expect([
@@ -44,16 +39,6 @@ test('the coverage is what a comparison of each operation with each fault gives'
           .toSorted((a, b) => a[0] - b[0] || b[1] - a[1]);
         const found = coverage.leastTestedFault;
         expect(found && [found.operations, Number(found.fault.to) - found.fault.from]).toEqual(least);
-
-        const disturbed = new Set([
-          ...faults.flatMap(({ from, to }) => during(from, to + 10)),
-          ...crashes.flatMap((at) => during(at, Infinity)),
-        ]);
-        const calm = operations.filter((one) => !disturbed.has(one));
-        expect(coverage.undisturbed).toEqual({
-          operations: calm.length,
-          unknown: calm.filter(({ outcome }) => outcome === 'info').length,
-        });
 
         const successful = operations.filter(({ outcome }) => outcome === 'ok');
         const keysOf = (some: typeof operations): number => new Set(some.map(({ key }) => key)).size;
@@ -81,9 +66,8 @@ test('the commonest error is found among the operations in question, whatever nu
       ...failing(1, 'not found', { f: 'read' }),
     ],
   });
-  expect(coverageOf(history, [], [])).toMatchObject({
+  expect(coverageOf(history, [])).toMatchObject({
     error: 'behind by 7',
     neverOk: { name: 'read', calls: 1, error: 'not found' },
-    undisturbed: { error: 'reset' },
   });
 });

@@ -1,6 +1,7 @@
 import type { History } from 'knossos-js';
-import { INFO, OK } from 'knossos-js/results';
-import { disturbingFaults, injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
+import { OK } from 'knossos-js/results';
+import { kindOfError } from '../record/error-kinds.ts';
+import { injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
 import { lowerBound } from '../support/lower-bound.ts';
 
 /** Measures how thoroughly the operations of a run tested the system. */
@@ -19,60 +20,27 @@ export interface Coverage {
   readonly error?: string;
   /** An operation that never succeeded. If there are several, this is the one that was called most often. */
   readonly neverOk?: { readonly name: string; readonly calls: number; readonly error?: string };
-  /**
-   * Statistics for the undisturbed operations. An operation is undisturbed if it did not run during or shortly after a
-   * fault, and ended before any node crashed.
-   */
-  readonly undisturbed: {
-    readonly operations: number;
-    readonly unknown: number;
-    /** The most common error among the operations with an unknown outcome. */
-    readonly error?: string;
-  };
 }
 
-/** How many seconds elections and reconnections can take after a fault has ended. */
-const AFTERMATH_S = 10;
-
-/**
- * Computes the coverage of a history.
- *
- * @param crashes the times of unexpected crashes, in nanoseconds. A crashed node is not restarted until the faults end.
- */
-export function coverageOf(
-  history: History,
-  faults: readonly RecordedFault[],
-  crashes: readonly number[],
-): Coverage {
+/** Computes the coverage of a history. */
+export function coverageOf(history: History, faults: readonly RecordedFault[]): Coverage {
   const { length, outcome, key, keys } = history;
   const least = leastTested(history, injectedFaults(faults));
-  const isDisturbed = overlapping(history, [
-    ...disturbingFaults(faults).map(({ from, to = Infinity }) => [from, to + AFTERMATH_S] as const),
-    ...crashes.map((time) => [time / 1e9, Infinity] as const),
-  ]);
   /**
    * Records whether any operation succeeded on each key. It is indexed by the key's number plus one, because −1 stands
    * for no key.
    */
   const isOk = new Uint8Array(keys.length + 1);
   const errors = new ErrorCounts(history);
-  const undisturbedErrors = new ErrorCounts(history);
-  let [operations, unknown] = [0, 0];
   for (let id = 0; id < length; id++) {
     if (outcome[id] === OK) isOk[(key[id] as number) + 1] = 1;
     else errors.add(id);
-    if (isDisturbed[id]) continue;
-    operations++;
-    if (outcome[id] !== INFO) continue;
-    unknown++;
-    undisturbedErrors.add(id);
   }
   return {
     leastTestedFault: least,
     keys: { invoked: keys.length, ok: isOk.reduce((sum, ok) => sum + ok, 0) },
     ...errors.commonest(),
     ...neverSuccessful(history),
-    undisturbed: { operations, unknown, ...undisturbedErrors.commonest() },
   };
 }
 
@@ -168,7 +136,7 @@ function mergeIntervals(
   return out;
 }
 
-/** Counts the errors of operations. Errors whose messages differ only in their digits are counted together. */
+/** Counts the errors of operations. Errors whose messages differ only in numbers and ids are counted together. */
 export class ErrorCounts {
   readonly #history: History;
   readonly #counts = new Map<number, number>();
@@ -188,7 +156,7 @@ export class ErrorCounts {
     for (const [index, count] of this.#counts) {
       const error = this.#history.errors[index];
       if (error === undefined) continue;
-      const kind = error.replace(/\d+/g, '#');
+      const kind = kindOfError(error);
       const known = kinds.get(kind);
       if (known) known.count += count;
       else kinds.set(kind, { error, count });

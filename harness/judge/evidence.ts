@@ -2,7 +2,8 @@ import type { Verdict } from 'knossos-js';
 import type { Plan } from '../record/plan.ts';
 import { injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
 import { availabilityFindings } from './availability.ts';
-import { durationOf, type Coverage } from './coverage.ts';
+import { durationOf } from './coverage.ts';
+import { unexplainedFindings, type Mishap } from './explanations.ts';
 import type { CutShort, RecordedCrash, HistoryStatistics } from './statistics.ts';
 import type { Finding } from './finding.ts';
 import { limitFindings } from './limits.ts';
@@ -18,6 +19,7 @@ export function findingsOf(
   statistics: HistoryStatistics,
   cutShort: CutShort | undefined,
   ofProperties: readonly Finding[] = [],
+  unexplained: readonly Mishap[] = [],
 ): Finding[] {
   const { requires } = plan;
   const { metrics, concurrency, coverage } = statistics;
@@ -30,7 +32,7 @@ export function findingsOf(
     ...availabilityFindings(plan, statistics, cutShort !== undefined),
     ...(requires.evidence === 'basic' ? successFindings(statistics).map(basic) : []),
     ...limitFindings(plan, statistics),
-    ...unknownFindings(coverage),
+    ...unexplainedFindings(unexplained),
     atLeast(
       'successful operations',
       Math.max(1, requires.okOperations),
@@ -121,28 +123,6 @@ function remedyFor(
 }
 
 /**
- * How many operations may have an unknown outcome while no fault is active, both as a count and as a fraction. If both
- * limits are exceeded, something is wrong with the test, such as a bug in the client.
- */
-const MAX_UNKNOWN = { operations: 10, share: 0.1 };
-
-function unknownFindings({ undisturbed: { operations: all, unknown, error } }: Coverage): Finding[] {
-  if (unknown === 0) return [];
-  const seen = `${count(unknown)} of ${plural(all, 'operation')}`;
-  const reason = `${seen} had an unknown outcome although no fault was active`;
-  return [
-    {
-      what: 'unknown outcomes without a fault',
-      required: `≤ ${MAX_UNKNOWN.share * 100} %`,
-      seen: error === undefined ? seen : `${seen}; the most common error was “${error}”`,
-      enough: unknown <= MAX_UNKNOWN.operations || unknown <= MAX_UNKNOWN.share * all,
-      shortfall: `${reason}.${commonestError(error)}`,
-      reason,
-    },
-  ];
-}
-
-/**
  * The checks can overlook lost data if operations with an unknown outcome would also explain its absence. A run can
  * pass only if no more than this fraction of the acknowledged data could have been lost unnoticed in this way.
  */
@@ -195,6 +175,7 @@ function finalFindings({ endState, phases }: HistoryStatistics): Finding[] {
       enough: false,
       shortfall: `${reason}, so lost data would go unnoticed.${commonestError(error)}`,
       reason,
+      isBadNews: true,
     },
   ];
 }
@@ -305,6 +286,7 @@ function crashFinding({ what, output }: RecordedCrash, allowed: boolean): Findin
     enough: allowed,
     shortfall: `${seen}. If crashes are expected in this system, add --allow-crashes.`,
     reason: what,
+    isBadNews: true,
   };
 }
 

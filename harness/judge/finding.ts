@@ -10,6 +10,11 @@ export interface Finding extends EvidenceLine {
   readonly shortfall: string;
   /** The reason to give if this finding makes the verdict `undecided`. The default is `not enough evidence`. */
   readonly reason?: string;
+  /**
+   * True if falling short means that something went wrong, and not merely that too little was tested. A swarm never
+   * forgives such a test.
+   */
+  readonly isBadNews?: true;
   /** True if a pass requires this evidence even with `--evidence basic`. */
   readonly isBasic?: true;
   /**

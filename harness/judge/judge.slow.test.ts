@@ -323,10 +323,9 @@ test('many unknown outcomes without a fault leave the verdict undecided, with th
   const result = await judged(sorted([...few, ...timeouts]));
   expect(result).toMatchObject({
     verdict: 'undecided',
-    reason: expect.stringMatching(
-      /^\d+ of \d+ operations had an unknown outcome although no fault was active$/,
-    ),
-    sentence: expect.stringContaining(' The most common error was “no answer in 100000 ms”.'),
+    reason: '40 errors occurred that no fault explains',
+    sentence: expect.stringContaining(' The error was “no answer in 100000 ms”'),
+    unexplained: [{ message: 'no answer in 100000 ms', count: 40, operations: ['write'] }],
   });
   // The same timeouts are acceptable if a fault was active at the time.
   const during = withFault(sorted([...few, ...timeouts]), { from: 0, to: 3e12, evidence: confirmed });

@@ -165,6 +165,7 @@ function subjectOf({ plan, workload, workloadFile }: JudgedTest): NamedSubject {
     options,
     models: modelsOf(plan, workload),
     nodes: plan.nodes,
+    electionSeconds: plan.requires.electionSeconds,
   };
 }
 

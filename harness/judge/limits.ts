@@ -39,6 +39,7 @@ export function limitFindings(
         enough,
         shortfall: `${sentence}.${advice}`,
         reason: sentence,
+        isBadNews: true,
         // Exceeding a limit is a violation only if the system itself declared that limit, and neither a busy machine
         // nor the client can be the cause.
         ...(!enough &&

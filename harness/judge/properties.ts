@@ -24,6 +24,7 @@ import { COMMANDS, type Evaluation } from '../workload.ts';
 import type { Checked } from './checked.ts';
 import { operationsOf } from './counterexample.ts';
 import { overlapping } from './coverage.ts';
+import type { Mishap } from './explanations.ts';
 import type { Finding } from './finding.ts';
 import { count, moment, plural } from './operation-phrases.ts';
 import { leadUpOf } from './lead-up.ts';
@@ -35,6 +36,8 @@ export interface JudgedProperties {
   readonly results: readonly PropertyResult[];
   /** Findings that indicate whether the run tested the properties thoroughly enough to pass, one per requirement. */
   readonly findings: readonly Finding[];
+  /** What went wrong without an explanation, apart from the errors of operations, which `judgeErrors` examines. */
+  readonly unexplained?: readonly Mishap[];
 }
 
 /** How many seconds services may need to reconnect after a fault. */

@@ -262,7 +262,7 @@ table('the amount of evidence', [
   ],
 ]);
 
-const TOO_UNKNOWN = 'undecided: unknown outcomes without a fault';
+const TOO_UNKNOWN = 'undecided: errors that no fault explains';
 const unknown = (count: number, at = 20) => several(count, { at, outcome: 'info' });
 const unseen = (affected: number): Partial<Verdict> => ({
   unseen: { affected, total: 100, of: 'writes' } as never,
@@ -271,13 +271,10 @@ const SKIPPED = { outcome: 'skipped', reason: 'no leader' } as const;
 const HIT = { from: 1, to: 2 };
 
 table('unknown outcomes', [
-  ['ten', { more: unknown(10) }, 'pass'],
-  ['eleven', { more: unknown(11) }, TOO_UNKNOWN],
-  ['eleven of 110', { more: [...unknown(11), ...several(97, { at: 3 })] }, 'pass'],
-  ['eleven of 109', { more: [...unknown(11), ...several(96, { at: 3 })] }, TOO_UNKNOWN],
+  ['one', { more: unknown(1) }, TOO_UNKNOWN],
   ['eleven failures', { more: failures(11, 'write') }, 'pass'],
-  ['eleven, the first of them ten seconds after a fault', { more: unknown(11, 12), faults: [HIT] }, 'pass'],
-  ['eleven, later than that', { more: unknown(11, 12.001), faults: [HIT] }, TOO_UNKNOWN],
+  ['one, ten seconds after a fault', { more: unknown(1, 12), faults: [HIT] }, 'pass'],
+  ['one, later than that', { more: unknown(1, 12.001), faults: [HIT] }, TOO_UNKNOWN],
   ['eleven after a fault that was never healed', { more: unknown(11), faults: [{ from: 1 }] }, 'pass'],
   [
     'eleven after a skipped fault',
@@ -338,7 +335,11 @@ table('availability', [
   ['an answer after it', { more: slow(1.001), requires: { availability: 1 } }, 'violation: availability'],
   ['just enough', { more: slow(1.001), requires: { availability: 0.75 } }, 'pass'],
   ['a failure', { more: failures(1), requires: { availability: 0.67 } }, 'violation: availability'],
-  ['an unknown outcome', { more: unknown(1), requires: { availability: 0.67 } }, 'violation: availability'],
+  [
+    'an unknown outcome',
+    { more: unknown(1), requires: { availability: 0.67 } },
+    'violation: availability: errors that no fault explains',
+  ],
   [
     'a failure after a crash',
     { more: failures(1), annotations: [CRASH], requires: { availability: 1, allowCrashes: true, ...BASIC } },

@@ -10,6 +10,8 @@ import { COMMANDS } from '../workload.ts';
 import { faultsOf } from './counterexample.ts';
 import { cutShortOf } from './cut-short.ts';
 import { findingsOf, requiredFindings, unseenLosses } from './evidence.ts';
+import { groupsOf } from './explanations.ts';
+import { moment, plural } from './operation-phrases.ts';
 import type { Finding } from './finding.ts';
 import type { JudgedProperties } from './properties.ts';
 import { summarize } from './sentence.ts';
@@ -39,9 +41,10 @@ export function resultOf(judged: ResultInput): Result {
   // A faulty client may have recorded results that the system never returned, so the checks say nothing about the
   // system.
   const found = cutShort?.faultyClient ? [] : judged.checks;
+  const unexplained = [...(statistics.judgedErrors?.unexplained ?? []), ...(properties?.unexplained ?? [])];
   const evidence = [
     ...statisticsProblems,
-    ...findingsOf(plan, statistics, cutShort, properties?.findings),
+    ...findingsOf(plan, statistics, cutShort, properties?.findings, unexplained),
     ...unseenLosses(leaves(found.map((one) => one.verdict))),
   ];
   const checks = cutShort?.faultyClient
@@ -50,7 +53,11 @@ export function resultOf(judged: ResultInput): Result {
         ...found,
         ...(properties?.checked ? [properties.checked] : []),
         ...statistics.checked.map((verdict): Checked => ({ verdict })),
-        ...otherChecks([...statistics.violations, ...exceededLimits(evidence)]),
+        ...otherChecks([
+          ...statistics.violations,
+          ...violatingErrors(statistics),
+          ...exceededLimits(evidence),
+        ]),
       ];
   const verdicts = checks.map((one) => one.verdict);
   const verdict = verdictOf(verdicts, requiredFindings(plan, evidence), cutShort);
@@ -94,6 +101,7 @@ export function resultOf(judged: ResultInput): Result {
     ...mapOf(verdicts),
     evidence: evidence.map(({ what, required, seen, enough }) => ({ what, required, seen, enough })),
     ...(statistics.errors.length > 0 && { errors: statistics.errors }),
+    ...(unexplained.length > 0 && { unexplained: groupsOf(unexplained) }),
     ...(statistics.lastOutput && { lastOutput: statistics.lastOutput }),
     ...(statistics.versions && { versions: statistics.versions }),
     metrics: { ...statistics.metrics, checkMs },
@@ -115,6 +123,16 @@ function requestedRateOf(
   if (workload.name === COMMANDS) return undefined;
   return main?.operations === undefined && phases.includes('main') ? main?.perSecond : undefined;
 }
+
+/** Describes the errors that clients threw as a `Violation`, with one violation for each kind of message. */
+const violatingErrors = ({ judgedErrors }: HistoryStatistics): HistoryStatistics['violations'] =>
+  groupsOf(judgedErrors?.violations ?? []).map(({ message, count, operations, nodes, first }) => ({
+    check: 'errors of the system',
+    kind: 'forbidden error',
+    explanation:
+      `${plural(count, 'operation')} (${operations.join(', ')}${nodes.length > 0 ? ` at ${nodes.join(', ')}` : ''}) ` +
+      `ended with an error that must never occur, first at ${moment(first)}: “${message}”.`,
+  }));
 
 const exceededLimits = (evidence: readonly Finding[]): HistoryStatistics['violations'] =>
   evidence

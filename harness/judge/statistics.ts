@@ -9,6 +9,8 @@ import type { Metrics, Result } from '../record/result.ts';
 import type { RunSize, Workload } from '../workload.ts';
 import { unavailableIn, type UnavailableOperations } from './availability.ts';
 import { sessionMetrics } from './session-metrics.ts';
+import { Explanations } from './explanations.ts';
+import { judgeErrors, type JudgedErrors } from './judge-errors.ts';
 import { healthOf, type Health } from './health.ts';
 import { coverageOf, overlapping, type Coverage } from './coverage.ts';
 import { endStateOf, type EndState } from './end-state.ts';
@@ -29,6 +31,8 @@ export interface HistoryStatistics {
   readonly keys: number;
   readonly coverage: Coverage;
   readonly health: Health;
+  /** The errors of operations that count against the system. It is absent for a history file of unknown origin. */
+  readonly judgedErrors?: JudgedErrors;
   /**
    * What the final phase observed. It is absent for a history file of unknown origin, and for workloads with properties
    * or callbacks, whose checkers examine the final state themselves.
@@ -121,7 +125,7 @@ export function statistics<Options>(
   annotations: readonly Annotation[],
   workload: Pick<
     Workload<Operations, Options>,
-    'sometimes' | 'optional' | 'reads' | 'checkers' | 'storesNothing' | 'callbacks'
+    'sometimes' | 'optional' | 'reads' | 'checkers' | 'storesNothing' | 'callbacks' | 'ignoreLateAnswers'
   >,
   options: Options,
   {
@@ -144,6 +148,11 @@ export function statistics<Options>(
   return {
     ...found,
     errors: [...found.errors, ...untested.map((f) => `${f} was not tested: the client has no method for it`)],
+    judgedErrors: judgeErrors(history, annotations, new Explanations(annotations, requires), {
+      deadlineMs,
+      ignoreLateAnswers: workload.ignoreLateAnswers,
+      callbacks: workload.callbacks,
+    }),
     health: healthOf(history, annotations, found.faults, {
       nodes,
       reads: workload.reads,
@@ -193,11 +202,7 @@ export function statisticsOfFile(
   return {
     metrics: { ...metricsOf(history, annotations, faults), ...(sessions && { sessions }) },
     keys: history.keys.length,
-    coverage: coverageOf(
-      history,
-      faults,
-      annotationsNamed(annotations, 'crash').map(({ time }) => time),
-    ),
+    coverage: coverageOf(history, faults),
     faults,
     sometimes: [],
     cutShort,
@@ -379,7 +384,6 @@ export const emptyStatistics: HistoryStatistics = {
   keys: 0,
   coverage: {
     keys: { invoked: 0, ok: 0 },
-    undisturbed: { operations: 0, unknown: 0 },
   },
   health: {},
   concurrency: 0,

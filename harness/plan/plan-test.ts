@@ -162,7 +162,7 @@ function describeFault({ fault, variant }: ChosenFault, system: System): Possibl
  * disabled for a cache, because a cache keeps no copies.
  */
 function requirementsOf(
-  { limits, fixedLeader, mayForget, electionSeconds }: System,
+  { limits, fixedLeader, mayForget, electionSeconds, expectedErrors }: System,
   { electsQuickly }: RuntimeTraits,
 ): Partial<Requirements> {
   const all: Limits = {
@@ -170,7 +170,12 @@ function requirementsOf(
     ...(fixedLeader && { silence: 'any' }),
     ...limits,
   };
-  return { mayForget, limits: all, electionSeconds: electionSeconds ?? (electsQuickly ? 1 : undefined) };
+  return {
+    mayForget,
+    limits: all,
+    electionSeconds: electionSeconds ?? (electsQuickly ? 1 : undefined),
+    ...(expectedErrors && { expectedErrors: expectedErrors.map(({ source, flags }) => ({ source, flags })) }),
+  };
 }
 
 /**

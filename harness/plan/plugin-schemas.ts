@@ -42,6 +42,9 @@ export const problemsOfSystem = defaultExport('defineSystem({ … })', {
       "an object of regular expressions, such as { 'a member installed a snapshot': /applied snapshot/ }, or a function that returns one",
     ),
   ),
+  expectedErrors: v.optional(
+    v.message(v.array(v.instance(RegExp, 'a regular expression')), 'a list of regular expressions'),
+  ),
   options: v.optional(object),
   bugs: v.optional(object),
   roles: v.optional(object),

@@ -69,6 +69,8 @@ const ofInjection = {
    * gracefully.
    */
   needs: v.optional(list(string)),
+  /** True if the fault breaks an assumption of most protocols, as damage to a file does. */
+  outsideFaultModel: v.optional(flag),
 };
 
 const ofOutput = {
@@ -92,6 +94,13 @@ const anyAnnotation = v.variant('name', [
        * clients first used a different node. It is set only for the phase `end`.
        */
       usedOthersSince: v.optional(mapOf(number)),
+      /**
+       * The messages of the errors that are recorded as `fail` although the system did not refuse the operation, such
+       * as the errors of reads and of broken connections. It is set only for the phase `end`.
+       */
+      unexpectedErrors: v.optional(list(string)),
+      /** The messages of the errors that a client threw as a `Violation`. It is set only for the phase `end`. */
+      violatingErrors: v.optional(list(string)),
     }),
   }),
   // These three annotations record that a fault was injected, found no target, or was healed.

@@ -129,6 +129,8 @@ export const Requirements = record({
   limits: v.optional(Limits),
   /** How long the system may take to replace a leader, in seconds. The default is 5. */
   electionSeconds: v.optional(fromZero),
+  /** Regular expressions for the errors that need no explanation. See {@link System.expectedErrors}. */
+  expectedErrors: v.optional(list(record({ source: string, flags: string }))),
 });
 export type Requirements = TypeOf<typeof Requirements>;
 

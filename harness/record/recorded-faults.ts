@@ -3,7 +3,7 @@ import type { FaultInterval } from './result.ts';
 import { annotationsNamed, type Annotation } from './annotations.ts';
 
 /** A scheduled fault, as recorded in the history's annotations. Times are in seconds since the run began. */
-export interface RecordedFault extends FaultInterval, Pick<Fault, 'leaves'> {
+export interface RecordedFault extends FaultInterval, Pick<Fault, 'leaves' | 'outsideFaultModel'> {
   readonly evidence: Evidence;
   /** False if the fault was skipped, or if its injection failed. */
   readonly tookEffect: boolean;
@@ -34,6 +34,7 @@ export function recordedFaults(annotations: readonly Annotation[]): RecordedFaul
         finished,
         leaves,
         needs,
+        outsideFaultModel,
       } = details;
       if (evidence === undefined) return [];
       const tookEffect = annotation.name === 'fault';
@@ -54,6 +55,7 @@ export function recordedFaults(annotations: readonly Annotation[]): RecordedFaul
           ...(finished === true && { isScenario: true }),
           ...(leaves && { leaves }),
           ...(needs && { needs }),
+          ...(outsideFaultModel && { outsideFaultModel }),
           ...(cuts && { cuts }),
         },
       ];

@@ -189,6 +189,19 @@ export const EvidenceLine = record({
 });
 export type EvidenceLine = TypeOf<typeof EvidenceLine>;
 
+/** A group of errors for which the run has no explanation. Their messages differ only in numbers and ids. */
+export const Unexplained = record({
+  /** The message of the first error. */
+  message: string,
+  count: fromZero,
+  /** The names of the operations, actions or checks that had this error. */
+  operations: list(string),
+  nodes: list(string),
+  /** The time of the first error, in seconds since the run began. */
+  first: number,
+});
+export type Unexplained = TypeOf<typeof Unexplained>;
+
 export const Metrics = record({
   operations: fromZero,
   ok: fromZero,
@@ -287,6 +300,11 @@ export const Result = record({
    * exceptions in client methods, and all errors of any operation that never succeeded.
    */
   errors: v.optional(list(string)),
+  /**
+   * The errors that neither a fault nor a declaration of the system explains. The list has the ten largest groups,
+   * largest first. This field is absent if there are none.
+   */
+  unexplained: v.optional(list(Unexplained)),
   /**
    * The nodes and client programs that exited unexpectedly or failed in some other way. The list has the first failure
    * of each kind, and at most three entries.

@@ -6,7 +6,7 @@ import { proofOf } from './counterexample/proof.ts';
 import type { RunFiles } from './run-files.ts';
 import { checks } from './sections/checks.ts';
 import { environment } from './sections/environment.ts';
-import { errors } from './sections/errors.ts';
+import { errors, unexplainedErrors } from './sections/errors.ts';
 import { evidence } from './sections/evidence.ts';
 import { explorer } from './sections/explorer.ts';
 import { faultList } from './sections/faults.ts';
@@ -57,7 +57,8 @@ export function reportPage(run: RunFiles): string {
   ${propertiesSection(result)} ${origin(run)} ${versions(run)}`;
   const below = html`${faultList(faults, run)} ${consistency(result)}
     <div class="pair">${checks(result.checks)}${run.file === undefined && evidence(result)}</div>
-    ${histograms(result.checks)} ${incidents(run.annotations)} ${errors(history)} ${environment(run)}`;
+    ${histograms(result.checks)} ${unexplainedErrors(result)} ${incidents(run.annotations)} ${errors(history)}
+    ${environment(run)}`;
   const pageWith = (timeline: Html | ''): string =>
     renderDocument(
       options,

@@ -407,9 +407,12 @@ function jobsLine({ checks }: Result): string[] {
  * Lists the run's errors. They are omitted if the test could not run, because the verdict sentence then contains the
  * error.
  */
-function errorLines({ verdict, errors = [] }: Result, paint: Paint): string[] {
+function errorLines({ verdict, errors = [], unexplained = [] }: Result, paint: Paint): string[] {
   if (verdict === 'could-not-run') return [];
-  return errors.map((line) => `  ${paint('yellow', '!')} ${escapeControls(line)}`);
+  const others = unexplained
+    .filter(({ message }) => !errors.some((line) => line.includes(message)))
+    .map(({ count, operations, message }) => `${formatCount(count)} × ${operations.join(', ')}: ${message}`);
+  return [...errors, ...others].map((line) => `  ${paint('yellow', '!')} ${escapeControls(line)}`);
 }
 
 /**

@@ -172,7 +172,7 @@ async function invoke(
   } catch (error) {
     if (!requests.areAllUnsent) throw error;
     // No request was sent, so the operation definitely did not take effect.
-    throw unpackError({ ...packError(error), name: 'NotApplied' });
+    throw unpackError({ ...packError(error), name: 'NotApplied', unexpected: true });
   }
 }
 

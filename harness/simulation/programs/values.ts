@@ -41,12 +41,14 @@ export interface PackedError {
   readonly code?: unknown;
   readonly address?: unknown;
   readonly port?: unknown;
+  readonly unexpected?: unknown;
 }
 
 export function packError(error: unknown, depth = 0): PackedError {
   if (!(error instanceof Error)) return { name: 'Error', message: String(error) };
-  const { name, message, cause, code, address, port } = error as Error & Omit<PackedError, 'cause'>;
-  const details = Object.entries({ code, address, port }).filter(([, value]) => isJson(value));
+  const { name, message, cause, code, address, port, unexpected } = error as Error &
+    Omit<PackedError, 'cause'>;
+  const details = Object.entries({ code, address, port, unexpected }).filter(([, value]) => isJson(value));
   return {
     name,
     message,

@@ -1,0 +1,162 @@
+/**
+ * Decides whether the things that went wrong in a run have an explanation. Only three things are one: a fault that was
+ * close in time and place, the start of the cluster, and a declaration by the system or its client. Whatever is left
+ * prevents a pass. See docs/decisions/0017-bad-news-needs-an-explanation.md.
+ */
+import type { Disturbance } from 'knossos-js';
+import { AFTERMATH_NS, isCloseTo, type Occasion } from 'knossos-js/authoring';
+import { annotationsNamed, type Annotation } from '../record/annotations.ts';
+import { kindOfError } from '../record/error-kinds.ts';
+import type { Plan } from '../record/plan.ts';
+import { disturbingFaults, recordedFaults } from '../record/recorded-faults.ts';
+import type { Unexplained } from '../record/result.ts';
+import type { Finding } from './finding.ts';
+import { count, moment, plural } from './operation-phrases.ts';
+
+/** Something that went wrong, such as the error of an operation. */
+export interface Mishap extends Occasion {
+  /** The name of the operation, action or check that went wrong. */
+  readonly what: string;
+  readonly message: string;
+  /** The node at which it was seen. Unlike {@link nodes}, this does not limit the faults that can explain it. */
+  readonly node?: string | undefined;
+}
+
+type Requirements = Pick<Plan['requires'], 'electionSeconds' | 'expectedErrors'>;
+
+/** The maximum time that Labrys takes to detect a crash, in nanoseconds. */
+const CRASH_NOTICED = 5e9;
+
+/**
+ * Returns the periods in which faults or crashes may have affected the nodes. Network faults and scenarios can affect
+ * more nodes than their annotations list. A failed injection is assumed to last forever, because its effects are
+ * unknown and nothing has undone them. If the system's elections are slow, the aftermath of a fault has room for two.
+ */
+export function disturbancesIn(annotations: readonly Annotation[], electionSeconds = 0): Disturbance[] {
+  const aftermath = 2 * electionSeconds * 1e9;
+  const faults = disturbingFaults(recordedFaults(annotations)).map((fault): Disturbance => {
+    const { from, to = Infinity, nodes, needs = [], isScenario, tookEffect, evidence, leaves } = fault;
+    if (!tookEffect && evidence.outcome === 'indeterminate')
+      return { from: from * 1e9, to: Infinity, isClock: true };
+    const isLocal = nodes.length > 0 && !isScenario && !needs.includes('cut') && !needs.includes('shape');
+    return {
+      from: from * 1e9,
+      to: to * 1e9,
+      ...(isLocal && { nodes }),
+      isClock: needs.includes('clock'),
+      ...(aftermath > AFTERMATH_NS && { aftermath }),
+      ...(leaves === 'paused' && { isPause: true }),
+    };
+  });
+  const crashes = annotationsNamed(annotations, 'crash').map(({ time, nodes }) => ({
+    from: time - CRASH_NOTICED,
+    to: Infinity,
+    nodes,
+  }));
+  return [...faults, ...crashes];
+}
+
+/**
+ * Matches the words with which programs report damaged data. A restart explains a refused connection, but it does not
+ * explain these.
+ */
+const DAMAGE =
+  /corrupt|\bXX00[12]\b|missing chunk|invalid page|image is malformed|\b(checksum|crc\d*)\b.*\b(mismatch|fail|error|invalid|wrong|does not match)|\b(bad|invalid|wrong|incorrect) (checksum|crc)|\btorn (page|write|record|row)|\bdamaged\b|\bdata loss\b/i;
+
+/** Knows everything in one run that can explain a {@link Mishap}. */
+export class Explanations {
+  readonly #faults: readonly Disturbance[];
+  /** The faults that interfered with files. */
+  readonly #ofFiles: readonly Disturbance[];
+  readonly #expected: readonly RegExp[];
+  /** The fault that was found last. Mishaps come in bursts, so it is tried first. */
+  #latest: Disturbance | undefined;
+
+  constructor(
+    annotations: readonly Annotation[],
+    { electionSeconds, expectedErrors = [] }: Requirements = {},
+  ) {
+    this.#faults = disturbancesIn(annotations, electionSeconds);
+    this.#ofFiles = disturbingFaults(recordedFaults(annotations)).flatMap(
+      ({ from, to = Infinity, needs, leaves, outsideFaultModel }) => {
+        // Damage to a file can spread and come to light at any later time. A disk that fails for a while counts too,
+        // but a power failure does not, because a system must survive it.
+        if (outsideFaultModel) return { from: from * 1e9, to: Infinity };
+        return needs?.includes('disk') && leaves !== 'dead' ? { from: from * 1e9, to: to * 1e9 } : [];
+      },
+    );
+    this.#expected = expectedErrors.map(({ source, flags }) => new RegExp(source, flags));
+  }
+
+  /** Returns whether a fault or a crash was close enough to explain a failure at this time and place. */
+  hasFaultCloseTo(occasion: Occasion): boolean {
+    if (this.#latest && isCloseTo(this.#latest, occasion)) return true;
+    this.#latest = this.#faults.find((fault) => isCloseTo(fault, occasion));
+    return this.#latest !== undefined || this.hasDamageCloseTo(occasion);
+  }
+
+  /** Returns whether a fault that interferes with files was close enough to explain damaged data. */
+  hasDamageCloseTo(occasion: Occasion): boolean {
+    return this.#ofFiles.some((fault) => isCloseTo(fault, occasion));
+  }
+
+  /** Returns whether the system lists this error in its `expectedErrors`. */
+  isExpected(message: string): boolean {
+    return this.#expected.some((pattern) => message.search(pattern) >= 0);
+  }
+
+  /** Returns whether the system expects this mishap, or a suitable fault was close to it. */
+  explains(mishap: Mishap): boolean {
+    if (this.isExpected(mishap.message)) return true;
+    return soundsLikeDamage(mishap.message) ? this.hasDamageCloseTo(mishap) : this.hasFaultCloseTo(mishap);
+  }
+}
+
+/** Returns whether an error message speaks of damaged data, such as a wrong checksum. */
+export const soundsLikeDamage = (message: string): boolean => DAMAGE.test(message.slice(0, MAX_SEARCHED));
+
+const MAX_SEARCHED = 1000;
+const MAX_MESSAGE = 200;
+const MAX_GROUPS = 10;
+
+/** Groups mishaps whose messages differ only in numbers and ids. Returns the ten largest groups, largest first. */
+export function groupsOf(mishaps: readonly Mishap[]): Unexplained[] {
+  const inOrder = mishaps.toSorted((a, b) => a.to - b.to);
+  return [...Map.groupBy(inOrder, ({ message }) => kindOfError(message)).values()]
+    .toSorted((a, b) => b.length - a.length)
+    .slice(0, MAX_GROUPS)
+    .map((alike) => {
+      const { message, to } = alike[0] as Mishap;
+      return {
+        message: message.slice(0, MAX_MESSAGE),
+        count: alike.length,
+        operations: [...new Set(alike.map(({ what }) => what))],
+        nodes: [...new Set(alike.flatMap(({ node }) => node ?? []))].toSorted(),
+        first: to / 1e9,
+      };
+    });
+}
+
+/** Returns the finding that keeps a run with these unexplained mishaps from passing, or nothing if there are none. */
+export function unexplainedFindings(mishaps: readonly Mishap[]): Finding[] {
+  const [commonest] = groupsOf(mishaps);
+  if (commonest === undefined) return [];
+  const isDamage = mishaps.some(({ message }) => soundsLikeDamage(message));
+  const reason = `${plural(mishaps.length, 'error')} occurred that no fault explains`;
+  const which = commonest.count === mishaps.length ? 'The error was' : 'The most common error was';
+  const advice = isDamage
+    ? 'Only a fault that damages files explains an error about damaged data.'
+    : 'If the system is meant to behave like this, list the error in its `expectedErrors`.';
+  return [
+    {
+      what: 'errors that no fault explains',
+      required: 'none',
+      seen: count(mishaps.length),
+      enough: false,
+      shortfall: `${reason}. ${which} “${commonest.message}”, first at ${moment(commonest.first)}. ${advice}`,
+      reason,
+      isBadNews: true,
+      ...(isDamage && { isBasic: true }),
+    },
+  ];
+}

@@ -1,0 +1,108 @@
+import type { History } from 'knossos-js';
+import { AFTERMATH_NS } from 'knossos-js/authoring';
+import { FAIL, OK } from 'knossos-js/results';
+import { annotationsNamed, type Annotation } from '../record/annotations.ts';
+import { isNoAnswer } from '../record/error-kinds.ts';
+import type { AnyWorkload } from '../workload.ts';
+import { soundsLikeDamage, type Explanations, type Mishap } from './explanations.ts';
+
+/** The errors of a run's operations that count against the system. */
+export interface JudgedErrors {
+  readonly unexplained: readonly Mishap[];
+  /** The errors that a client threw as a `Violation`, except those that a fault that damages files explains. */
+  readonly violations: readonly Mishap[];
+}
+
+export interface ErrorOptions extends Partial<Pick<AnyWorkload, 'ignoreLateAnswers' | 'callbacks'>> {
+  readonly deadlineMs: number;
+}
+
+/** How long a node may still report errors after it has first served an operation, in nanoseconds. */
+const WARM_UP_NS = 1e9;
+/** A timeout shows that a request was lost only if Labrys waited this much longer for a late answer, in nanoseconds. */
+const PATIENCE_NS = 3e9;
+/**
+ * Labrys does not wait for late answers at the end of a phase, or to certain operations. Such a timeout may merely be a
+ * slow response, so it needs no explanation unless both this count and this fraction of the operations are exceeded.
+ */
+const MAX_UNAWAITED = { operations: 10, share: 0.05 };
+
+/**
+ * Looks for an explanation for every operation that ended with an error, in time linear in the size of the history.
+ *
+ * An error that the client threw as `NotApplied` is a refusal, which is part of the system's normal behavior. The
+ * driver lists the other errors that are recorded as `fail`, such as those of reads and of broken connections.
+ */
+export function judgeErrors(
+  history: History,
+  annotations: readonly Annotation[],
+  explanations: Explanations,
+  { deadlineMs, ignoreLateAnswers = [], callbacks }: ErrorOptions,
+): JudgedErrors {
+  const { length, outcome, callTime, returnTime, names, f, nodes, node, errors, error } = history;
+  const phases = annotationsNamed(annotations, 'phase');
+  const { unexpectedErrors, violatingErrors } = phases.at(-1)?.details ?? {};
+  const [unexpected, violating] = [new Set(unexpectedErrors), new Set(violatingErrors)];
+  const isDamage = errors.map(soundsLikeDamage);
+  const isTimeout = errors.map(isNoAnswer);
+  const isStartingUp = startOf(history);
+  const stop = annotationsNamed(annotations, 'interrupted')[0] ? lastCallOf(history) : Infinity;
+  const mainEnd = phases.find(({ what }) => what !== 'main')?.time ?? -Infinity;
+  const found = { unexplained: [] as Mishap[], violations: [] as Mishap[], unawaited: [] as Mishap[] };
+  for (let id = 0; id < length; id++) {
+    if (outcome[id] === OK) continue;
+    const [what, index] = [names[f[id] as number] as string, error[id] as number];
+    const message = errors[index] ?? 'the outcome is unknown';
+    // The workload's checker judges the requests that nodes send to Labrys. An operation that never ended belongs to a
+    // run that was cut short.
+    if (what === callbacks?.f || returnTime[id] === Infinity) continue;
+    const from = callTime[id] as number;
+    const to = returnTime[id] as number;
+    const mishap = { what, message, from, to, node: nodes[node[id] as number] };
+    if (violating.has(message)) {
+      if (!explanations.hasDamageCloseTo(mishap)) found.violations.push(mishap);
+      continue;
+    }
+    const isRefusal = outcome[id] === FAIL && !isTimeout[index] && !unexpected.has(message);
+    if (!isDamage[index] && (isRefusal || isStartingUp(id) || to >= stop)) continue;
+    if (explanations.explains(mishap)) continue;
+    const wasAwaited = !ignoreLateAnswers.includes(what) && mainEnd >= from + deadlineMs * 1e6 + PATIENCE_NS;
+    (isTimeout[index] && !wasAwaited ? found.unawaited : found.unexplained).push(mishap);
+  }
+  const { unexplained, violations, unawaited } = found;
+  const areRare = unawaited.length <= Math.max(MAX_UNAWAITED.operations, MAX_UNAWAITED.share * length);
+  return { unexplained: areRare ? unexplained : [...unexplained, ...unawaited], violations };
+}
+
+/** Returns the time of the last invocation. In an interrupted run, Labrys abandoned the operations that ended later. */
+const lastCallOf = ({ callTime }: History): number => callTime.at(-1) ?? Infinity;
+
+/**
+ * Returns a function that tells whether an operation was invoked while the cluster was still starting. Nodes that are
+ * ready may yet have to elect a leader, so the start lasts until shortly after the operation's node first served that
+ * kind of operation, and at most as long as the aftermath of a fault. If the node never served one, the first success
+ * at any node counts instead.
+ */
+function startOf({
+  length,
+  outcome,
+  callTime,
+  returnTime,
+  names,
+  f,
+  node,
+}: History): (id: number) => boolean {
+  const latest = (callTime[0] ?? 0) + AFTERMATH_NS;
+  const placeOf = (id: number): number => ((node[id] as number) + 1) * names.length + (f[id] as number);
+  const firstAt = new Map<number, number>();
+  const firstOf = new Map<number | undefined, number>();
+  for (let id = 0; id < length; id++) {
+    if (outcome[id] !== OK || firstAt.has(placeOf(id))) continue;
+    firstAt.set(placeOf(id), returnTime[id] as number);
+    if (!firstOf.has(f[id])) firstOf.set(f[id], returnTime[id] as number);
+  }
+  return (id) => {
+    const first = firstAt.get(placeOf(id)) ?? firstOf.get(f[id]) ?? -Infinity;
+    return (callTime[id] as number) < Math.min(first + WARM_UP_NS, latest);
+  };
+}
