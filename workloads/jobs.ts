@@ -215,6 +215,8 @@ class Producer implements OperationGenerator<JobsOps> {
   readonly unfinished = new Set<JobState>();
   /** The number of jobs from the main phase that have succeeded. */
   finished = 0;
+  /** The workers that have run a job, each with whether it has run one that was added in the final phase. */
+  readonly workers = new Map<string, boolean>();
   readonly #options: JobsOptions;
   readonly #jobs = new Map<Key | undefined, JobState>();
   /** Maps the key of each pending `add` operation to the jobs that it is adding. */
@@ -313,9 +315,10 @@ class Producer implements OperationGenerator<JobsOps> {
     return { input: job.attempts, ms, output: fails ? 'failed' : 'done', fails };
   }
 
-  observe({ f, type, key, value }: Observation<JobsOps>): void {
+  observe({ f, type, key, value, node }: Observation<JobsOps>): void {
     const job = this.#jobs.get(key);
     if (job === undefined) return;
+    if (node !== undefined) this.workers.set(node, job.isProbe || this.workers.get(node) === true);
     if (f === 'add' && type !== 'invoke') {
       if (type === 'ok') for (const added of this.#adding.get(key) ?? []) this.#onAdded(added);
       this.#adding.delete(key);
@@ -350,6 +353,11 @@ class Producer implements OperationGenerator<JobsOps> {
 }
 
 const PROBE_INTERVAL_MS = 500;
+/**
+ * While a worker has not run any probe, probes are added about this often, at random times. A few evenly spaced jobs
+ * could all go to the same worker.
+ */
+const SEARCH_INTERVAL_MS = 50;
 
 /**
  * Returns the longest time that the final phase may take. A queue that is still finishing jobs after `within` has
@@ -360,7 +368,8 @@ const longestDrainMs = ({ within, delay }: JobsOptions): number => 2 * within + 
 /**
  * Generates the final phase, which waits until all jobs have succeeded, and long enough to notice if a canceled job
  * runs anyway. Meanwhile, it adds a small extra job (a probe) twice a second. The first probe must run like any other
- * job, and the later probes show how long the queue kept accepting jobs.
+ * job, and the later probes show how long the queue kept accepting jobs. The phase then goes on for up to `within`
+ * until every worker that ran a job has also run a probe.
  */
 class Drain implements OperationGenerator<JobsOps> {
   readonly #options: JobsOptions;
@@ -368,6 +377,8 @@ class Drain implements OperationGenerator<JobsOps> {
   /** The time at which the final phase began. All times in this class are in ms. */
   #began: number | undefined;
   #lastProbe = -Infinity;
+  /** The time at which the phase could have ended, if every worker had run a probe by then. */
+  #drainedAt: number | undefined;
   #progress = { finished: 0, at: 0 };
   /** The time at which each probe (a job added during the final phase) was submitted, indexed by the job's id. */
   readonly #probes = new Map<Key | undefined, number>();
@@ -384,10 +395,10 @@ class Drain implements OperationGenerator<JobsOps> {
     this.#producer = producer;
   }
 
-  next({ time }: Turn): Invocation<JobsOps> | 'wait' | 'done' {
+  next({ time, random }: Turn): Invocation<JobsOps> | 'wait' | 'done' {
     const now = time / 1e6;
     const began = (this.#began ??= now);
-    const { finished, unfinished } = this.#producer;
+    const { finished, unfinished, workers } = this.#producer;
     if (finished > this.#progress.finished) this.#progress = { finished, at: now };
     const { within, delay, backoff } = this.#options;
     const isWaiting = unfinished.values().some(({ id, isProbe }) => !isProbe || id === this.#first);
@@ -397,8 +408,12 @@ class Drain implements OperationGenerator<JobsOps> {
           this.#progress.at + within / 2,
         )
       : began + Math.min(within, Math.max(delay, backoff)) + PROBE_INTERVAL_MS;
-    if (this.#availableUntil > needed || now - began > longestDrainMs(this.#options)) return 'done';
-    if (now - this.#lastProbe < PROBE_INTERVAL_MS) return 'wait';
+    const isDrained = this.#availableUntil > needed;
+    const isSearching =
+      isDrained && now < (this.#drainedAt ??= now) + within && workers.values().some((ran) => !ran);
+    if ((isDrained && !isSearching) || now - began > longestDrainMs(this.#options)) return 'done';
+    const intervalMs = isSearching ? 2 * SEARCH_INTERVAL_MS * random.fraction() : PROBE_INTERVAL_MS;
+    if (now - this.#lastProbe < intervalMs) return 'wait';
     this.#lastProbe = now;
     const probe = this.#producer.add([{}], true);
     this.#probes.set(probe.key, now);

@@ -39,6 +39,7 @@ const queue: Workload<QueueOps, QueueOptions> = {
   defaults: { queues: 3, enqueue: 0.52, promise: 'linearizable' },
   variations: { queues: [1, 3, 8], enqueue: [0.5, 0.52] },
   reads: [],
+  takes: ['dequeue'],
   allowedValues: {
     queues: wholeNumber(),
     enqueue: numberFrom({ above: 0, below: 1 }),

@@ -37,6 +37,7 @@ const workload: Workload<RedeliveryOps, RedeliveryOptions> = {
     'receives messages and acknowledges most; each must be redelivered until acknowledged, and no longer',
   defaults: { queues: 3, drop: 0.2, within: 5000 },
   reads: [],
+  takes: ['receive'],
   allowedValues: { queues: wholeNumber(), drop: numberFrom({ below: 1 }), within: milliseconds() },
   main: (options) => new Consumers(options, false),
   final: (options) => new Consumers(options, true),

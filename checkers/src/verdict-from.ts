@@ -19,6 +19,7 @@ export function verdictFrom(
   {
     anomalies = [],
     reason,
+    isSuspicious,
     disproves = [checker],
     extents = [],
     unseen,
@@ -31,6 +32,7 @@ export function verdictFrom(
     checker,
     valid,
     ...(valid === 'unknown' && { reason }),
+    ...(valid === 'unknown' && isSuspicious === true && { isSuspicious }),
     ...(valid === false && disproves.length > 0 && { disproves }),
     anomalies,
     ...(valid === false && extents.length > 0 && { extents }),

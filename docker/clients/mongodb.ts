@@ -7,7 +7,7 @@ import { onlyPrimary } from './shared/separate-servers.ts';
 /** The servers that are not part of a replica set. */
 const standalone = new WeakSet<Node>();
 
-const { version, leaders, packages, promises, options = {} } = mongodb;
+const { version, leaders, packages, promises, expectedErrors, options = {} } = mongodb;
 
 /**
  * The client for MongoDB. It expects the Compose file to initiate a replica set. A single server without a replica set
@@ -43,6 +43,7 @@ export default defineClient({
     open: (connection) => binding.open(withLocalReads(connection)),
   })),
   promises,
+  expectedErrors,
 });
 
 /**

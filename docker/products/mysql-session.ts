@@ -16,6 +16,13 @@ import { type Row, type Session, sessionOf, untilAborted } from './sql-session.t
  * does not respond.
  */
 const CONNECT_MS = 2_000;
+/**
+ * The numbers of the errors with which MySQL and MariaDB report a corrupt table or index: `ER_NOT_KEYFILE`,
+ * `ER_CRASHED_ON_USAGE`, `ER_CRASHED_ON_REPAIR`, `ER_INDEX_CORRUPT`, `ER_INNODB_INDEX_CORRUPT` and `ER_TABLE_CORRUPT`.
+ */
+const CORRUPTIONS = new Set<unknown>([1034, 1194, 1195, 1712, 1817, 1877]);
+/** The errors, other than a product's conflicts and rejections, that concurrent transactions cause without a fault. */
+const EXPECTED = ['ER_DUP_ENTRY', 'ER_CHECKREAD', 'ER_QUERY_INTERRUPTED'];
 
 /**
  * Describes the differences between products that speak the MySQL protocol. Errors are given as mysql2 error codes,
@@ -100,6 +107,8 @@ export async function connectTo(
     },
     isRejection: (error) => [...conflicts, ...rejections].includes(codeOf(error)),
     isConflict: (error) => conflicts.includes(codeOf(error)),
+    isExpected: (error) => [...conflicts, ...rejections, ...EXPECTED].includes(codeOf(error)),
+    isCorruption: (error) => CORRUPTIONS.has((error as { errno?: number }).errno),
     close,
   });
 }

@@ -1,4 +1,4 @@
-import { NotApplied } from 'labrys';
+import { NotApplied, Violation } from 'labrys';
 
 /**
  * The maximum number of attempts at a transaction, which is retried after a conflict. If every attempt fails, nothing
@@ -37,6 +37,13 @@ export interface Driver {
    * Whether a rejected transaction may succeed if it is retried, as it may after a serialization failure or a deadlock.
    */
   isConflict(error: Error): boolean;
+  /**
+   * Whether an error is normal even without a fault, as a conflict or a duplicate key is. Any other error prevents a
+   * pass unless a fault explains it.
+   */
+  isExpected(error: Error): boolean;
+  /** Whether the server reports that its data or one of its indexes is corrupt, which is a violation. */
+  isCorruption(error: Error): boolean;
   /** Commits a multi-statement transaction. The default implementation sends `COMMIT`. */
   commit?(): Promise<unknown>;
   close(): void;
@@ -44,6 +51,13 @@ export interface Driver {
 
 export function sessionOf(driver: Driver): Session {
   const close = (): void => driver.close();
+  /** Converts an error after which the transaction was not applied, or which reports corruption. */
+  const errorFor = (cause: Error): Error =>
+    cause instanceof NotApplied
+      ? cause
+      : driver.isCorruption(cause)
+        ? new Violation(cause.message, { cause })
+        : new NotApplied(cause.message, { cause, unexpected: !driver.isExpected(cause) });
   /**
    * Awaits a commit, and throws a NotApplied if the server refused to commit. Any other error means that the session or
    * the server has died, possibly after the commit took effect.
@@ -52,7 +66,8 @@ export function sessionOf(driver: Driver): Session {
     try {
       return await commit;
     } catch (error) {
-      throw driver.isRejection(error as Error) ? notApplied(error as Error) : error;
+      const cause = error as Error;
+      throw driver.isRejection(cause) || driver.isCorruption(cause) ? errorFor(cause) : cause;
     }
   };
   const run = async <T>(act: (query: Query) => Promise<T>): Promise<T> => {
@@ -64,7 +79,7 @@ export function sessionOf(driver: Driver): Session {
       // COMMIT was not sent, so the transaction was not applied. If ROLLBACK fails, the session has ended, and the
       // server rolls the transaction back automatically.
       await driver.query('ROLLBACK').catch(() => undefined);
-      throw notApplied(cause as Error);
+      throw errorFor(cause as Error);
     }
     await commitOutcome(driver.commit?.() ?? driver.query('COMMIT'));
     return result;
@@ -97,9 +112,6 @@ export function sessionOf(driver: Driver): Session {
     close,
   };
 }
-
-const notApplied = (cause: Error): NotApplied =>
-  cause instanceof NotApplied ? cause : new NotApplied(cause.message, { cause });
 
 /**
  * Runs `act`, and closes the session if `signal` is aborted. The server may still execute the pending query, and its

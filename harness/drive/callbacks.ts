@@ -90,7 +90,7 @@ class CallbackRecorder {
    * must be called if the node stops waiting.
    */
   begin(node: string, key: Key, respond: (status: number) => void): () => void {
-    const { recorder, time } = this.#request;
+    const { recorder, time, cluster } = this.#request;
     const { source } = this;
     const answer = source?.answer?.(key, this.#random);
     if (answer === undefined) {
@@ -114,7 +114,8 @@ class CallbackRecorder {
     const timer = time.after(answer.ms, finish);
     this.#waiting.add(finish);
     ignoringFullDisk(() => recorder.invoke(process, node, f, key, answer.input));
-    source?.observe?.({ process, type: 'invoke', f, key, value: answer.input });
+    const isKnown = cluster.nodes.some(({ name }) => name === node);
+    source?.observe?.({ process, type: 'invoke', f, key, value: answer.input, ...(isKnown && { node }) });
     return () => {
       if (!this.#waiting.delete(finish)) return;
       timer.cancel();

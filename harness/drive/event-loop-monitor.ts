@@ -1,4 +1,5 @@
 import type { Time, TimerHandle } from '../time.ts';
+import { MachineMonitor } from './machine-monitor.ts';
 
 const intervalMs = 20;
 /** If the event loop is delayed by more than this, it is too busy to start new operations. */
@@ -20,6 +21,7 @@ export interface LoopDelay {
  * indefinitely.
  */
 export class EventLoopMonitor {
+  readonly machine: MachineMonitor;
   readonly #time: Time;
   readonly #onTick: () => void;
   readonly #delaysMs: number[] = [];
@@ -27,6 +29,7 @@ export class EventLoopMonitor {
   #timer: TimerHandle | undefined;
 
   constructor(time: Time, onTick: () => void) {
+    this.machine = new MachineMonitor(time);
     this.#time = time;
     this.#onTick = onTick;
     this.#schedule();
@@ -54,6 +57,7 @@ export class EventLoopMonitor {
       // Keep at most about a day's worth of samples.
       if (this.#delaysMs.length < 4_000_000)
         this.#delaysMs.push(Math.max(0, (this.#time.now() - this.#due) / 1e6));
+      this.machine.onTick(this.#due);
       this.#schedule();
       this.#onTick();
     });

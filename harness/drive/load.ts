@@ -16,6 +16,7 @@ import { ClientWorker, type ClientOptions } from './client-worker.ts';
 import { ClientCall, isNotApplied, Operation } from './operation.ts';
 import { LateAnswers } from './late-answers.ts';
 import { EventLoopMonitor, type LoopDelay } from './event-loop-monitor.ts';
+import type { BusyPeriod } from './machine-monitor.ts';
 import { OperationErrors } from './operation-errors.ts';
 import {
   OutcomeRecorder,
@@ -30,6 +31,7 @@ import { ClientSession, Sessions, type SessionRules } from './sessions.ts';
 import type { SuspectNodes } from './suspect-nodes.ts';
 import { TargetedReads } from './targeted-reads.ts';
 import { messageOf, withTimeout } from './timeout.ts';
+import { WorkingOperations } from './working-operations.ts';
 
 export interface Counts extends OutcomeCounts {
   /** The number of scheduled operations that were dropped because all clients were busy. */
@@ -50,6 +52,8 @@ const TOKEN_UNUSED =
 
 const NO_NEW_TOKEN = 'the client discarded its session token and returned without setting a new one';
 
+const NOTHING_RECEIVED = 'the consumer received nothing';
+
 export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientMistakesOptions {
   readonly nodes: readonly Node[];
   readonly clients: number;
@@ -66,6 +70,8 @@ export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientM
    * is its own session.
    */
   readonly sessions?: SessionRules | undefined;
+  /** The names of the operations that take elements from a queue. See {@link Workload.takes}. */
+  readonly takes?: readonly string[] | undefined;
   readonly recorder: Recorder;
   /** Returns whether any fault has been injected so far, in which case errors may be due to the fault. */
   readonly hadFaults: () => boolean;
@@ -119,6 +125,8 @@ export class Load {
     },
     () => this.#assignNodes(),
   );
+  /** Tracks which operations work at which nodes. Opening a client counts as the operation `connect`. */
+  readonly working = new WorkingOperations();
   #phase: RunningPhase | undefined;
   #failure: Error | undefined;
   /** The number of operations that were dropped because all clients were busy. See {@link Counts.shed}. */
@@ -178,6 +186,11 @@ export class Load {
   /** The errors that the user can probably fix. See {@link OperationErrors.lines}. */
   get errors(): readonly string[] {
     return [...this.#errors.lines, ...(this.#sessions?.couldNotMove ? [TOKEN_UNUSED] : [])];
+  }
+
+  /** The periods in which the machine was short of CPU time. */
+  get busyPeriods(): readonly BusyPeriod[] {
+    return this.#loopMonitor.machine.periods;
   }
 
   /** See {@link OperationErrors.classified}. */
@@ -332,11 +345,13 @@ export class Load {
   #connect(worker: ClientWorker): void {
     const onOpen = (): void => {
       this.#errors.connected();
+      this.#track('connect', worker.node.name, this.#time.now());
       this.#request.programs?.started(worker);
       this.#onIdle(worker);
     };
     worker.open(onOpen, (error) => {
       this.#countError('connect', error);
+      this.#track('connect', worker.node.name, this.#time.now(), messageOf(error));
       this.#request.programs?.started(worker, error);
       this.#sessions?.mayMove(worker, 'failure');
     });
@@ -633,9 +648,13 @@ export class Load {
     this.#pending.delete(operation);
     this.#targetedReads.onEnd(operation, type);
     const { process, node, f, key } = operation;
+    const invokedAt = operation.deadline - this.#request.deadlineMs * 1e6;
+    // A consumer that no longer receives anything does not work either, although its calls succeed.
+    const isEmpty = output === null && this.#request.takes?.includes(f);
+    this.#track(f, node, invokedAt, type !== 'ok' ? (error ?? '') : isEmpty ? NOTHING_RECEIVED : undefined);
     if (type === 'ok' && !operation.isRead) {
       this.#request.triggers.happened(`${f} was acknowledged`, node);
-      this.#request.onWrite?.(f, operation.deadline - this.#request.deadlineMs * 1e6);
+      this.#request.onWrite?.(f, invokedAt);
     }
     try {
       this.#phase?.source.observe?.({
@@ -651,6 +670,12 @@ export class Load {
     }
     this.#phase?.endIfDrained();
     return true;
+  }
+
+  /** Notes an outcome in {@link working}. It is a success unless `error` is given. */
+  #track(f: string, node: string, invokedAt: number, error?: string): void {
+    if (error === undefined) this.working.succeeded(f, node, invokedAt, this.#request.hadFaults());
+    else this.working.failed(f, node, invokedAt, this.#time.now(), error);
   }
 
   #failRun(cause: unknown): void {

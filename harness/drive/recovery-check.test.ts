@@ -8,6 +8,7 @@ import { traitsOf } from '../traits.ts';
 import { RecoveryCheck, type RecoveryCheckRequest } from './recovery-check.ts';
 import { basePlan } from './testing/driven.ts';
 import { virtualTime } from './testing/virtual-time.ts';
+import { WorkingOperations } from './working-operations.ts';
 
 /**
  * An acknowledged write in the main phase. `seconds` is the time of its invocation, and `name` is the name of the
@@ -73,6 +74,7 @@ async function checked(given: Given) {
         found.push(details.kind ?? name),
     },
     nemesis,
+    working: new WorkingOperations(),
     runLoad,
     ...given.request,
   } as unknown as RecoveryCheckRequest);
@@ -103,12 +105,12 @@ test.each<readonly [string, Given, string]>([
     { serves: after(38), request: { system: { electionSeconds: 20 } } },
     '',
   ],
-  ['the machine is overloaded', { slowdown: 17 }, ''],
+  ['the machine is overloaded', { slowdown: 17 }, 'checked'],
   ['a write has succeeded since the last fault', { writes: [[9.5], [3]] }, ''],
-  ['it has never recovered before', { writes: [[1]] }, ''],
+  ['it has never recovered before', { writes: [[1]] }, 'checked'],
   ['it has never recovered before, in the simulation', { writes: [[1]], runtime: 'sim' }, 'no recovery'],
   ['no write has ever succeeded', { writes: [], runtime: 'sim' }, ''],
-  ['one fault has damaged files', { request: { faults: [{}, { outsideFaultModel: true }] } }, ''],
+  ['one fault has damaged files', { request: { faults: [{}, { outsideFaultModel: true }] } }, 'checked'],
   ['it is an application', { request: { workload: { hasProperties: true } } }, ''],
   ['the workload has no more operations', { loadSeconds: 5 }, ''],
   ['the run is interrupted', { request: { signal: AbortSignal.abort() } }, ''],

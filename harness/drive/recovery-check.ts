@@ -6,6 +6,7 @@ import type { ClientPrograms } from './client-programs.ts';
 import type { Nemesis } from './nemesis.ts';
 import { extendedWhileBusy, isOverloaded } from './ready.ts';
 import type { DriveRequest } from './request.ts';
+import type { BrokenOperation, WorkingOperations } from './working-operations.ts';
 
 /**
  * A system that acknowledges no write for this long is considered not to have recovered. The limit is extended on a
@@ -24,10 +25,15 @@ const pollMs = 20;
  * the cluster can tolerate another loss.
  */
 const catchUpMs = 1000;
+/** An operation is no longer waited for if it has not been tried for this long, in addition to its deadline. */
+const untriedMs = 2000;
+/** An operation counts as broken only if it has failed this many times in a row. */
+const leastFailures = 5;
 
 export interface RecoveryCheckRequest extends DriveRequest {
   readonly nemesis: Nemesis;
   readonly programs?: ClientPrograms | undefined;
+  readonly working: WorkingOperations;
   readonly runLoad: (phase: Phase, source: OperationGenerator<Operations>) => Promise<void>;
 }
 
@@ -38,11 +44,13 @@ export interface RecoveryCheckRequest extends DriveRequest {
  * - If {@link Plan.outages} is set, each node is killed once, and the other nodes must acknowledge a write without it.
  *   A node that appears to work may have stopped taking part in elections or replication, which becomes visible only
  *   when another node is missing.
+ * - Every kind of operation that worked before must work again, at as many nodes as before. Otherwise the run is
+ *   undecided.
  *
  * A failure counts as a violation only if the same run shows that the system can do better. That is the case if the
  * system recovered from earlier faults, or if it served clients without the killed node at some other point, even if
  * that first took a restart of all nodes. A failure is never a violation if the machine is overloaded, or if a client
- * program failed in the meantime.
+ * program failed in the meantime. A failure that is not a violation still prevents a pass.
  */
 export class RecoveryCheck {
   readonly #request: RecoveryCheckRequest;
@@ -99,7 +107,7 @@ export class RecoveryCheck {
   }
 
   /**
-   * Records a failure to recover as a violation, provided that this run has shown that the system is able to recover.
+   * Records a failure to recover. It is a violation if this run has shown that the system is able to recover.
    */
   recordFailure(what: string): void {
     const { recoveries } = this;
@@ -108,7 +116,7 @@ export class RecoveryCheck {
     // acknowledged any write before. No violation is recorded if the run has faults outside the fault model, because
     // few systems survive damaged files.
     const isEvident = recoveries > 0 || (traits.hasVirtualTime && this.#writes > 0);
-    if (!isEvident || faults.some(({ outsideFaultModel }) => outsideFaultModel)) return;
+    if (!isEvident || faults.some(({ outsideFaultModel }) => outsideFaultModel)) return this.#doubt(what);
     const before =
       recoveries > 0
         ? `it had recovered from ${recoveries} earlier ${recoveries === 1 ? 'fault' : 'faults'}`
@@ -121,13 +129,13 @@ export class RecoveryCheck {
    * healed, and all nodes must be ready.
    */
   async run(phase: Phase, source: OperationGenerator<Operations>): Promise<void> {
-    const { plan, nemesis, runLoad } = this.#request;
+    const { plan, runLoad } = this.#request;
     // Skip the check for applications, which may legitimately reject all further actions, for example because they are
     // out of stock.
     if (this.#request.workload.hasProperties) return;
     if (this.#writes === 0 || this.#request.signal.aborted) return;
     const outages = plan.outages && !this.#request.system.needsEveryNode ? await this.#nodesToKill() : [];
-    if (outages.length === 0 && this.#lastWriteAt > Math.max(...nemesis.healedAt)) return;
+    if (outages.length === 0 && this.#lastWriteAt > this.#healedAt && this.#broken().length === 0) return;
     let ended = false;
     const load = runLoad(
       { name: 'main', perSecond: phase.perSecond, faultsAllowed: false },
@@ -141,10 +149,40 @@ export class RecoveryCheck {
       if (!(await this.#acknowledgesWrite(seconds)))
         return this.recordFailure(`no write succeeded within ${seconds} s after all faults were healed`);
       for (const node of outages) if (!(await this.#toleratesLossOf(node))) return;
+      await this.#untilAllWork(seconds);
     } finally {
       ended = true;
       await load;
     }
+  }
+
+  get #healedAt(): number {
+    return Math.max(...this.#request.nemesis.healedAt);
+  }
+
+  #broken(): readonly BrokenOperation[] {
+    return this.#request.working.broken(this.#healedAt);
+  }
+
+  /** Waits until every kind of operation works again, and records the first one that does not within the given time. */
+  async #untilAllWork(seconds: number): Promise<void> {
+    const { plan, time, signal } = this.#request;
+    const since = time.now();
+    const isTried = ({ failedAt }: BrokenOperation): boolean =>
+      time.now() < Math.max(since, failedAt) + (plan.deadlineMs + untriedMs) * 1e6;
+    while (time.now() < since + seconds * 1e9) {
+      if (!this.#broken().some(isTried) || signal.aborted || this.#exhausted) return;
+      await time.sleep(pollMs, signal).catch(() => {});
+    }
+    const broken = this.#broken().find((one) => isTried(one) && one.failures >= leastFailures);
+    if (broken === undefined) return;
+    const { name, nodes, workedAt, error } = broken;
+    const where = new Intl.ListFormat('en-GB').format(nodes);
+    this.#doubt(
+      `${name} did not succeed at ${where} within ${seconds} s after all faults were healed, although it had ` +
+        `worked ${workedAt > 1 ? `at ${workedAt} nodes before the faults` : 'earlier'}` +
+        (error ? `. The last error was “${error.slice(0, 200)}”` : ''),
+    );
   }
 
   /**
@@ -241,13 +279,16 @@ export class RecoveryCheck {
   }
 
   #annotate(kind: string, what: string): void {
-    const { recorder, time, log } = this.#request;
+    const { recorder, time } = this.#request;
     if (isOverloaded(time))
-      return log({ message: 'this machine is too busy for that to count against the system', what });
-    if (this.#mayBeClient) {
-      const reason = `${what}. The client program may be the cause, since it failed or did not reply`;
-      return void recorder.annotate('checked', 'recovery', { details: { reason } });
-    }
+      return this.#doubt(`${what}. This machine is too busy for that to count against the system`);
+    if (this.#mayBeClient)
+      return this.#doubt(`${what}. The client program may be the cause, since it failed or did not reply`);
     recorder.annotate('violation', what, { details: { check: 'recovery', kind } });
+  }
+
+  /** Records a failure to recover that prevents a pass, but is not a violation. */
+  #doubt(reason: string): void {
+    this.#request.recorder.annotate('checked', 'recovery', { details: { reason } });
   }
 }

@@ -194,6 +194,7 @@ export class RunDriver {
         clients: plan.clients,
         deadlineMs: plan.deadlineMs,
         reads: new Set(workload.reads),
+        takes: workload.takes,
         hadFaults: () => this.#nemesis.hadFaults,
         ignoreLateAnswers: new Set(workload.ignoreLateAnswers),
         sessions: sessionRulesOf(plan, workload),
@@ -210,6 +211,7 @@ export class RunDriver {
       ...request,
       nemesis: this.#nemesis,
       programs: this.#programs,
+      working: this.#load.working,
       runLoad: (phase, source) => this.#load.run(phase, source, request.signal),
     });
   }
@@ -234,6 +236,10 @@ export class RunDriver {
       if (loop.coarse)
         recorder.annotate('coarse', `the event loop lagged by up to ${loop.maxMs} ms`, {
           details: { ...loop },
+        });
+      for (const details of this.#load.busyPeriods)
+        recorder.annotate('busy', details.slowdown ? 'the machine was busy' : 'the machine stalled', {
+          details,
         });
       const { usedOthersSince, classifiedErrors } = this.#load;
       recorder.annotate('phase', 'end', { details: { usedOthersSince, ...classifiedErrors } });

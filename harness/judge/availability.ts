@@ -4,6 +4,7 @@ import type { Plan } from '../record/plan.ts';
 import type { Metrics } from '../record/result.ts';
 import type { Finding } from './finding.ts';
 import { count, moment, plural } from './operation-phrases.ts';
+import type { Overload } from './overload.ts';
 
 /** A summary of the operations that failed or received no response before their deadline. */
 export interface UnavailableOperations {
@@ -34,11 +35,13 @@ interface AvailabilityStatistics {
   readonly unavailable?: UnavailableOperations;
   readonly metrics: Pick<Metrics, 'operations'>;
   readonly crashes: readonly unknown[];
+  readonly overload?: Overload | undefined;
 }
 
 /**
  * Checks whether enough operations succeeded to satisfy `--availability`. A run that ended early is not judged on its
- * availability. If a node crashed, low availability still prevents a pass, but does not count as a violation.
+ * availability. If a node crashed or the machine was overloaded, low availability still prevents a pass, but does not
+ * count as a violation.
  */
 export function availabilityFindings(
   { requires }: Plan,
@@ -46,7 +49,7 @@ export function availabilityFindings(
   isCutShort: boolean,
 ): Finding[] {
   const { availability: least } = requires;
-  const { unavailable, metrics, crashes } = statistics;
+  const { unavailable, metrics, crashes, overload } = statistics;
   if (least === undefined || !unavailable || metrics.operations === 0 || isCutShort) return [];
   const share = (metrics.operations - unavailable.operations) / metrics.operations;
   const percent = (part: number): string => `${Math.floor(part * 1e4 + 1e-6) / 100} %`;
@@ -61,7 +64,7 @@ export function availabilityFindings(
       isBasic: true,
       isBadNews: true,
       shortfall: `availability was ${percent(share)}, but ${percent(least)} is required: ${count(unavailable.operations)} of ${plural(metrics.operations, 'operation')} did not succeed in time. The first was ${unavailable.first}.`,
-      ...(!enough && crashes.length === 0 && { isViolation: true }),
+      ...(!enough && crashes.length === 0 && !overload && { isViolation: true }),
     },
   ];
 }

@@ -90,3 +90,29 @@ test('checkers learn which nodes a fault can have affected, and assume the worst
     { from: 5e9, to: Infinity, nodes: ['n2'] },
   ]);
 });
+
+test.each([
+  ['a missed deadline on an idle machine', 1, true, false],
+  ['a missed deadline on an overloaded machine', 16, true, 'unknown'],
+  ['a violation that no deadline causes on an overloaded machine', 16, false, false],
+])('%s', async (_, slowdown, needsDeadline, valid) => {
+  const checker = {
+    name: 'settles',
+    check: (_history: unknown, { healedAt }: { healedAt: number }) => {
+      const isViolated = !needsDeadline || healedAt < Infinity;
+      const anomalies = isViolated ? [{ kind: 'late', operations: [], explanation: 'It is late.' }] : [];
+      return { checker: 'settles', valid: !isViolated, anomalies, facts: {} };
+    },
+  };
+  const workload = { name: 'test', checkers: () => [checker], final: () => [] } as unknown as AnyWorkload;
+  const recorded = historyOfSmallRun({
+    annotations: [
+      [0, 'phase', 'main'],
+      [5, 'phase', 'final'],
+      [9, 'busy', '', { details: { since: 4e9, until: 8e9, slowdown } }],
+    ],
+  });
+  const subject = { workload, options: {}, models: [], nodes: ['n1'] };
+  const { verdict } = await check(subject, 0, recorded, { deadline: Infinity, memoryBytes: 1000 });
+  expect(verdict.valid).toBe(valid);
+});

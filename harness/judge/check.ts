@@ -6,6 +6,7 @@ import { anomalySentence } from './anomaly-sentence.ts';
 import { checkedOf, type Checked } from './checked.ts';
 import { annotationsNamed, type Annotation, type ReadHistory } from '../record/annotations.ts';
 import { disturbancesIn } from './explanations.ts';
+import { describeOverload, overloadIn } from './overload.ts';
 import { checkProperties } from './properties.ts';
 
 /** The workload, options and models that a history is checked against. */
@@ -49,7 +50,24 @@ export async function check(
     healedAt: healedAt(annotations, workload),
     faults: disturbancesIn(annotations, electionSeconds),
   };
-  return checkedOf(await selected.check(history, context), history, annotations);
+  const verdict = await selected.check(history, context);
+  const overload = verdict.valid === false && overloadIn(annotations, context.healedAt);
+  if (!overload || !Number.isFinite(context.healedAt)) return checkedOf(verdict, history, annotations);
+  // The machine was overloaded while the system had to catch up. The violation stands only if it does not depend on
+  // that deadline, so check the history again as if the faults had never been healed.
+  const patient = await selected.check(history, { ...context, healedAt: Infinity });
+  if (patient.valid === false) return checkedOf(patient, history, annotations);
+  const reason = `the system had not caught up at the end, but ${describeOverload(overload)}; repeat the test when the machine has less to do`;
+  return {
+    verdict: {
+      checker: verdict.checker,
+      valid: 'unknown',
+      reason,
+      isSuspicious: true,
+      anomalies: [],
+      facts: {},
+    },
+  };
 }
 
 /**

@@ -32,7 +32,7 @@ export function findingsOf(
     ...availabilityFindings(plan, statistics, cutShort !== undefined),
     ...(requires.evidence === 'basic' ? successFindings(statistics).map(basic) : []),
     ...limitFindings(plan, statistics),
-    ...unexplainedFindings(unexplained),
+    ...unexplainedFindings(unexplained, statistics.overload),
     atLeast(
       'successful operations',
       Math.max(1, requires.okOperations),
@@ -100,6 +100,7 @@ function successFindings({ metrics, coverage: { neverOk, error } }: HistoryStati
       required: 'yes',
       seen: failed ? `no ${failed.name}` : 'yes',
       enough: !failed,
+      isBadNews: true,
       shortfall: `no ${failed?.name} succeeded in ${plural(failed?.calls ?? 0, 'attempt')}.${commonestError(failed?.error ?? error)}`,
     },
   ];
@@ -199,6 +200,7 @@ function leftOutFindings({ endState, storesNothing }: HistoryStatistics): Findin
         `${reason}, so lost data would go unnoticed. Read every key in the workload’s ` +
         '`final` phase, either one by one or with a single operation that has no key.',
       reason,
+      isBadNews: true,
     },
   ];
 }

@@ -5,13 +5,14 @@
  */
 import type { Disturbance } from 'knossos-js';
 import { AFTERMATH_NS, isCloseTo, type Occasion } from 'knossos-js/authoring';
-import { annotationsNamed, type Annotation } from '../record/annotations.ts';
-import { kindOfError } from '../record/error-kinds.ts';
+import { annotationsNamed, type Annotation, type AnnotationNamed } from '../record/annotations.ts';
+import { isNoAnswer, kindOfError } from '../record/error-kinds.ts';
 import type { Plan } from '../record/plan.ts';
 import { disturbingFaults, recordedFaults } from '../record/recorded-faults.ts';
 import type { Unexplained } from '../record/result.ts';
 import type { Finding } from './finding.ts';
 import { count, moment, plural } from './operation-phrases.ts';
+import { describeOverload, type Overload } from './overload.ts';
 
 /** Something that went wrong, such as the error of an operation. */
 export interface Mishap extends Occasion {
@@ -26,6 +27,8 @@ type Requirements = Pick<Plan['requires'], 'electionSeconds' | 'expectedErrors'>
 
 /** The maximum time that Labrys takes to detect a crash, in nanoseconds. */
 const CRASH_NOTICED = 5e9;
+/** How long errors may continue after the machine has stalled, in nanoseconds. */
+const AFTER_STALL_NS = 3e9;
 
 /**
  * Returns the periods in which faults or crashes may have affected the nodes. Network faults and scenarios can affect
@@ -35,7 +38,7 @@ const CRASH_NOTICED = 5e9;
 export function disturbancesIn(annotations: readonly Annotation[], electionSeconds = 0): Disturbance[] {
   const aftermath = 2 * electionSeconds * 1e9;
   const faults = disturbingFaults(recordedFaults(annotations)).map((fault): Disturbance => {
-    const { from, to = Infinity, nodes, needs = [], isScenario, tookEffect, evidence, leaves } = fault;
+    const { from, to = Infinity, nodes, needs = [], isScenario, tookEffect, evidence } = fault;
     if (!tookEffect && evidence.outcome === 'indeterminate')
       return { from: from * 1e9, to: Infinity, isClock: true };
     const isLocal = nodes.length > 0 && !isScenario && !needs.includes('cut') && !needs.includes('shape');
@@ -45,7 +48,6 @@ export function disturbancesIn(annotations: readonly Annotation[], electionSecon
       ...(isLocal && { nodes }),
       isClock: needs.includes('clock'),
       ...(aftermath > AFTERMATH_NS && { aftermath }),
-      ...(leaves === 'paused' && { isPause: true }),
     };
   });
   const crashes = annotationsNamed(annotations, 'crash').map(({ time, nodes }) => ({
@@ -68,6 +70,7 @@ export class Explanations {
   readonly #faults: readonly Disturbance[];
   /** The faults that interfered with files. */
   readonly #ofFiles: readonly Disturbance[];
+  readonly #busy: readonly AnnotationNamed<'busy'>['details'][];
   readonly #expected: readonly RegExp[];
   /** The fault that was found last. Mishaps come in bursts, so it is tried first. */
   #latest: Disturbance | undefined;
@@ -85,6 +88,7 @@ export class Explanations {
         return needs?.includes('disk') && leaves !== 'dead' ? { from: from * 1e9, to: to * 1e9 } : [];
       },
     );
+    this.#busy = annotationsNamed(annotations, 'busy').map(({ details }) => details);
     this.#expected = expectedErrors.map(({ source, flags }) => new RegExp(source, flags));
   }
 
@@ -98,6 +102,19 @@ export class Explanations {
   /** Returns whether a fault that interferes with files was close enough to explain damaged data. */
   hasDamageCloseTo(occasion: Occasion): boolean {
     return this.#ofFiles.some((fault) => isCloseTo(fault, occasion));
+  }
+
+  /**
+   * Returns whether the machine may have caused a mishap. A busy machine causes timeouts, and one that stands still can
+   * also cause an election. This is a weaker explanation than a fault, and should excuse only a few mishaps.
+   */
+  mayBeMachine(mishap: Mishap): boolean {
+    if (soundsLikeDamage(mishap.message)) return false;
+    return this.#busy.some(
+      ({ since: from, until: to, slowdown }) =>
+        (slowdown === undefined || isNoAnswer(mishap.message)) &&
+        isCloseTo({ from, to, aftermath: AFTER_STALL_NS }, mishap),
+    );
   }
 
   /** Returns whether the system lists this error in its `expectedErrors`. */
@@ -137,8 +154,11 @@ export function groupsOf(mishaps: readonly Mishap[]): Unexplained[] {
     });
 }
 
-/** Returns the finding that keeps a run with these unexplained mishaps from passing, or nothing if there are none. */
-export function unexplainedFindings(mishaps: readonly Mishap[]): Finding[] {
+/**
+ * Returns the finding that keeps a run with these unexplained mishaps from passing, or nothing if there are none. If the
+ * machine was overloaded, they are not held against the system, unless they are about damaged data.
+ */
+export function unexplainedFindings(mishaps: readonly Mishap[], overload?: Overload): Finding[] {
   const [commonest] = groupsOf(mishaps);
   if (commonest === undefined) return [];
   const isDamage = mishaps.some(({ message }) => soundsLikeDamage(message));
@@ -146,7 +166,9 @@ export function unexplainedFindings(mishaps: readonly Mishap[]): Finding[] {
   const which = commonest.count === mishaps.length ? 'The error was' : 'The most common error was';
   const advice = isDamage
     ? 'Only a fault that damages files explains an error about damaged data.'
-    : 'If the system is meant to behave like this, list the error in its `expectedErrors`.';
+    : overload
+      ? `However, ${describeOverload(overload)}, so repeat the test when it has less to do.`
+      : 'If the system is meant to behave like this, list the error in its `expectedErrors`.';
   return [
     {
       what: 'errors that no fault explains',
@@ -155,7 +177,7 @@ export function unexplainedFindings(mishaps: readonly Mishap[]): Finding[] {
       enough: false,
       shortfall: `${reason}. ${which} “${commonest.message}”, first at ${moment(commonest.first)}. ${advice}`,
       reason,
-      isBadNews: true,
+      ...((isDamage || !overload) && { isBadNews: true }),
       ...(isDamage && { isBasic: true }),
     },
   ];

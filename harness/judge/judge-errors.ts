@@ -22,10 +22,11 @@ const WARM_UP_NS = 1e9;
 /** A timeout shows that a request was lost only if Labrys waited this much longer for a late answer, in nanoseconds. */
 const PATIENCE_NS = 3e9;
 /**
- * Labrys does not wait for late answers at the end of a phase, or to certain operations. Such a timeout may merely be a
- * slow response, so it needs no explanation unless both this count and this fraction of the operations are exceeded.
+ * Some errors are probably just slow responses: those that a busy machine may have caused, and timeouts after which
+ * Labrys did not wait for a late answer, as at the end of a phase. They need no other explanation unless they exceed
+ * both this count and this fraction of the operations.
  */
-const MAX_UNAWAITED = { operations: 10, share: 0.05 };
+const MAX_SLOW = { operations: 10, share: 0.05 };
 
 /**
  * Looks for an explanation for every operation that ended with an error, in time linear in the size of the history.
@@ -48,7 +49,7 @@ export function judgeErrors(
   const isStartingUp = startOf(history);
   const stop = annotationsNamed(annotations, 'interrupted')[0] ? lastCallOf(history) : Infinity;
   const mainEnd = phases.find(({ what }) => what !== 'main')?.time ?? -Infinity;
-  const found = { unexplained: [] as Mishap[], violations: [] as Mishap[], unawaited: [] as Mishap[] };
+  const found = { unexplained: [] as Mishap[], violations: [] as Mishap[], slow: [] as Mishap[] };
   for (let id = 0; id < length; id++) {
     if (outcome[id] === OK) continue;
     const [what, index] = [names[f[id] as number] as string, error[id] as number];
@@ -67,11 +68,12 @@ export function judgeErrors(
     if (!isDamage[index] && (isRefusal || isStartingUp(id) || to >= stop)) continue;
     if (explanations.explains(mishap)) continue;
     const wasAwaited = !ignoreLateAnswers.includes(what) && mainEnd >= from + deadlineMs * 1e6 + PATIENCE_NS;
-    (isTimeout[index] && !wasAwaited ? found.unawaited : found.unexplained).push(mishap);
+    const maybeSlow = (isTimeout[index] && !wasAwaited) || explanations.mayBeMachine(mishap);
+    (maybeSlow ? found.slow : found.unexplained).push(mishap);
   }
-  const { unexplained, violations, unawaited } = found;
-  const areRare = unawaited.length <= Math.max(MAX_UNAWAITED.operations, MAX_UNAWAITED.share * length);
-  return { unexplained: areRare ? unexplained : [...unexplained, ...unawaited], violations };
+  const { unexplained, violations, slow } = found;
+  const areRare = slow.length <= Math.max(MAX_SLOW.operations, MAX_SLOW.share * length);
+  return { unexplained: areRare ? unexplained : [...unexplained, ...slow], violations };
 }
 
 /** Returns the time of the last invocation. In an interrupted run, Labrys abandoned the operations that ended later. */

@@ -24,14 +24,15 @@ interface Measured {
  */
 export function limitFindings(
   { requires }: Plan,
-  { health, coverage, coarse, hasFailedClient }: HistoryStatistics,
+  { health, coverage, coarse, overload, hasFailedClient }: HistoryStatistics,
 ): Finding[] {
   const { limits = {}, electionSeconds = 5 } = requires;
   return measure(health, electionSeconds, commonestError(coverage.error)).map(
     ({ limit, standard, what, value, unit, sentence, advice }) => {
       const most = limits[limit] ?? standard;
       const enough = most === 'any' || value <= most;
-      const mayBeClient = hasFailedClient === true && (limit === 'silence' || limit === 'slowdown');
+      const isAboutSpeed = limit === 'silence' || limit === 'slowdown';
+      const mayBeClient = hasFailedClient === true && isAboutSpeed;
       return {
         what,
         required: most === 'any' ? 'any' : `≤ ${count(most)}${unit}`,
@@ -39,12 +40,13 @@ export function limitFindings(
         enough,
         shortfall: `${sentence}.${advice}`,
         reason: sentence,
-        isBadNews: true,
+        ...(!(overload && isAboutSpeed) && { isBadNews: true }),
         // Exceeding a limit is a violation only if the system itself declared that limit, and neither a busy machine
         // nor the client can be the cause.
         ...(!enough &&
           limits[limit] !== undefined &&
           coarse.length === 0 &&
+          !overload &&
           !mayBeClient && { isViolation: true }),
       };
     },

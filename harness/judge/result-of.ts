@@ -12,6 +12,7 @@ import { cutShortOf } from './cut-short.ts';
 import { findingsOf, requiredFindings, unseenLosses } from './evidence.ts';
 import { groupsOf } from './explanations.ts';
 import { moment, plural } from './operation-phrases.ts';
+import { starvationFindings } from './overload.ts';
 import type { Finding } from './finding.ts';
 import type { JudgedProperties } from './properties.ts';
 import { summarize } from './sentence.ts';
@@ -44,6 +45,11 @@ export function resultOf(judged: ResultInput): Result {
   const unexplained = [...(statistics.judgedErrors?.unexplained ?? []), ...(properties?.unexplained ?? [])];
   const evidence = [
     ...statisticsProblems,
+    ...starvationFindings(
+      statistics.overload,
+      statistics.metrics.operationsPerSecond,
+      cutShort ? 0 : requestedRateOf(plan, statistics),
+    ),
     ...findingsOf(plan, statistics, cutShort, properties?.findings, unexplained),
     ...unseenLosses(leaves(found.map((one) => one.verdict))),
   ];
@@ -88,6 +94,8 @@ export function resultOf(judged: ResultInput): Result {
       extents: violated?.verdict.extents ?? [],
       violation: shown,
     }),
+    ...(verdict === 'undecided' &&
+      hasBadNews(verdicts, requiredFindings(plan, evidence)) && { hasBadNews: true }),
     ...(violated &&
       shown && {
         counterexample: {
@@ -170,6 +178,14 @@ function verdictOf(
   if (cutShort?.why === 'failed') return 'could-not-run';
   const allValid = checks.length > 0 && checks.every(({ valid }) => valid === true);
   return allValid && evidence.every(({ enough }) => enough) ? 'pass' : 'undecided';
+}
+
+/** Returns whether an undecided run showed that something went wrong, as opposed to merely testing too little. */
+function hasBadNews(checks: readonly Verdict[], evidence: readonly Finding[]): boolean {
+  return (
+    evidence.some(({ enough, isBadNews }) => !enough && isBadNews) ||
+    [...checks, ...leaves(checks)].some(({ valid, isSuspicious }) => valid === 'unknown' && isSuspicious)
+  );
 }
 
 /**

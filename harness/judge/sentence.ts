@@ -80,6 +80,7 @@ function violationSummary({ violation, checks, extents }: SummaryInput): Summary
 function swarmSentences({
   tests,
   undecided: open,
+  reasons = [],
   operations,
   ok,
   faults,
@@ -95,6 +96,9 @@ function swarmSentences({
   const never = kinds.flatMap(([name, times]) => (times === 0 ? name : []));
   return [
     `${plural(tests, 'test')} with ${plural(operations, 'operation')} (${count(ok)} ok) found no violation${open > 0 ? `; ${count(open)} of them had no verdict` : ''}.`,
+    reasons.length > 0
+      ? `${open === 1 ? 'The reason was' : 'The reasons included'}: ${reasons.map((reason) => punctuateForeign(reason)).join(' ')}`
+      : [],
     injected.length > 0 ? `Faults injected, including the steps of scenarios: ${injected.join(', ')}.` : [],
     never.length > 0 ? `Never injected: ${never.join(', ')}.` : [],
     reached.length > 0 ? `Rare paths that occurred: ${reached.join(', ')}.` : [],

@@ -11,6 +11,7 @@ import { unavailableIn, type UnavailableOperations } from './availability.ts';
 import { sessionMetrics } from './session-metrics.ts';
 import { Explanations } from './explanations.ts';
 import { judgeErrors, type JudgedErrors } from './judge-errors.ts';
+import { overloadIn, type Overload } from './overload.ts';
 import { healthOf, type Health } from './health.ts';
 import { coverageOf, overlapping, type Coverage } from './coverage.ts';
 import { endStateOf, type EndState } from './end-state.ts';
@@ -70,6 +71,7 @@ export interface HistoryStatistics {
   readonly errors: readonly string[];
   /** Descriptions of the periods in which Labrys was too busy to record precise timestamps. */
   readonly coarse: readonly string[];
+  readonly overload?: Overload | undefined;
   /**
    * The beginning of a simulated run is rerun to check that it is deterministic. If the two runs diverged, this
    * describes the first event that differed.
@@ -215,6 +217,7 @@ export function statisticsOfFile(
     checked: annotationsNamed(annotations, 'checked').map(recordedCheck),
     errors: annotationsNamed(annotations, 'errors').map(({ what }) => what),
     coarse: annotationsNamed(annotations, 'coarse').map(({ what }) => what),
+    overload: overloadIn(annotations),
     unrepeatable: annotationsNamed(annotations, 'unrepeatable')[0]?.what,
   };
 }
@@ -277,12 +280,22 @@ function recordedViolation(annotation: AnnotationNamed<'violation'>): RecordedVi
   return { check, kind, ...explained(sentence) };
 }
 
+/** The checks during a run that have no result only if the system did not settle after the faults. */
+const SUSPICIOUS = new Set(['recovery', 'end state']);
+
 function recordedCheck({
   what,
   details: { valid, reason, facts } = {},
 }: AnnotationNamed<'checked'>): Verdict {
   const found = { checker: what, anomalies: [], facts: { ...facts } };
-  return valid === true ? { ...found, valid } : { ...found, valid: 'unknown', reason: String(reason) };
+  return valid === true
+    ? { ...found, valid }
+    : {
+        ...found,
+        valid: 'unknown',
+        reason: String(reason),
+        ...(SUSPICIOUS.has(what) && { isSuspicious: true }),
+      };
 }
 
 function evaluate(what: string, seen: () => boolean): Sometimes {

@@ -56,6 +56,8 @@ export interface KitSystem<M extends Messages, Ops extends Messages> {
   readonly intolerantOf?: NonNullable<System['intolerantOf']>;
   readonly monotonicLeases?: true;
   readonly limits?: NonNullable<System['limits']>;
+  /** The errors that are normal even without a fault. See {@link System.expectedErrors}. */
+  readonly expectedErrors?: System['expectedErrors'];
   /** Workload options to use with this protocol. They are needed if its clients support only part of a workload. */
   readonly workloads?: NonNullable<System['workloads']>;
   /** See {@link System.specification}. A node records an event with `host.log(JSON.stringify(event))`. */
@@ -149,6 +151,7 @@ export function kitSystem<M extends Messages, Ops extends Messages>(kit: KitSyst
     intolerantOf: kit.intolerantOf,
     ...(kit.monotonicLeases && { monotonicLeases: true }),
     limits: kit.limits,
+    expectedErrors: kit.expectedErrors,
     specification: kit.specification,
     ...(kit.roles && { roles: rolesFrom(kit.roles) }),
     membership: kit.membership,

@@ -128,7 +128,7 @@ test.each([
 ])('of tests that end with %s, number %i is recorded', (verdicts, expected) => {
   const tests = verdicts.split(' ').map((word, number) => ({
     verdict: word.replace('crashed', 'undecided') as RunVerdict,
-    hasCrashed: word === 'crashed',
+    hasBadNews: word === 'crashed' || word === 'could-not-run',
     number,
   }));
   expect(recordedOf(tests).number).toBe(expected);

@@ -204,32 +204,37 @@ function costOf({ events, operations, annotations, elements, ofPrograms }: Work)
 }
 
 /**
- * If more than this fraction of tests are undecided, the overall verdict is undecided. A few undecided tests are
- * normal, because each test is generated at random.
+ * If more than this fraction of tests tested too little, the overall verdict is undecided. A few such tests are normal,
+ * because each test is generated at random.
  */
 const MOST_UNDECIDED = 0.2;
 
-/** Returns the overall verdict for a set of tests that found no violation. */
+/** Returns the overall verdict for a set of tests that saw neither a violation nor bad news. */
 export const jointVerdict = (passed: number, undecided: number): 'pass' | 'undecided' =>
   undecided > MOST_UNDECIDED * (passed + undecided) ? 'undecided' : 'pass';
 
 /** How one test of a swarm ended. These outcomes determine which of the tests is recorded as the swarm's result. */
 export interface SwarmOutcome {
   readonly verdict: RunVerdict;
-  /** True if a node crashed unexpectedly, and the test does not allow crashes. */
-  readonly hasCrashed?: boolean;
+  /**
+   * True if something went wrong that has no explanation, such as a crash or data that could not be read. It is false
+   * for a test that merely tested too little, or that the environment kept from starting.
+   */
+  readonly hasBadNews?: boolean;
 }
 
 /**
  * Chooses which test is recorded as the result of a swarm. In order of preference, this is a test with a violation, a
- * test that could not run, a test with a crash, or the last test whose verdict equals the swarm's overall verdict
- * ({@link jointVerdict}).
+ * test that could not run because of bad news, any other test with bad news, or the last test whose verdict equals the
+ * swarm's overall verdict ({@link jointVerdict}). Tests that could not start count as undecided.
  */
 export function recordedOf<Test extends SwarmOutcome>(tests: readonly Test[]): Test {
-  const count = (wanted: RunVerdict): number => tests.filter(({ verdict }) => verdict === wanted).length;
   const last = (wanted: RunVerdict): Test | undefined => tests.findLast(({ verdict }) => verdict === wanted);
+  const passed = tests.filter(({ verdict }) => verdict === 'pass').length;
   return (last('violation') ??
-    last('could-not-run') ??
-    tests.find(({ hasCrashed }) => hasCrashed) ??
-    last(jointVerdict(count('pass'), count('undecided')))) as Test;
+    tests.findLast(({ verdict, hasBadNews = true }) => verdict === 'could-not-run' && hasBadNews) ??
+    tests.find(({ hasBadNews }) => hasBadNews) ??
+    (jointVerdict(passed, tests.length - passed) === 'pass'
+      ? last('pass')
+      : (last('could-not-run') ?? last('undecided')))) as Test;
 }

@@ -228,6 +228,17 @@ const anyAnnotation = v.variant('name', [
     'coarse',
     optionalDetails({ p99Ms: v.optional(number), maxMs: v.optional(number), coarse: v.optional(flag) }),
   ),
+  // Records an earlier period in which the machine was short of CPU time, or stood still.
+  annotation('busy', {
+    details: record({
+      /** The beginning of the period, in nanoseconds. */
+      since: number,
+      /** The end of the period, in nanoseconds. */
+      until: number,
+      /** The least factor by which processes ran slower than on an idle machine. It is absent for a stall. */
+      slowdown: v.optional(number),
+    }),
+  }),
   // Records that a simulation was not deterministic: rerunning its first part produced different events.
   annotation('unrepeatable', {}),
   // Labrys never writes this annotation, but converts every unrecognized annotation to it when reading a history.

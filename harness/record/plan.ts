@@ -50,6 +50,8 @@ const SwarmTotals = record({
   tests: wholeFrom(0),
   /** The number of tests that reached no verdict. */
   undecided: wholeFrom(0),
+  /** Why these tests reached no verdict. The list has at most three different reasons. */
+  reasons: v.optional(list(string)),
   operations: wholeFrom(0),
   /** The number of operations that succeeded. */
   ok: wholeFrom(0),

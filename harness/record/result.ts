@@ -282,6 +282,11 @@ export const Result = record({
    * reason. This field is absent in results from earlier versions.
    */
   reasonKind: v.optional(oneOf('run failed', 'check undecided', 'missing evidence', 'too little happened')),
+  /**
+   * True if the run is undecided because something went wrong, and not merely because it tested too little. A swarm or
+   * a nightly run that includes such a test does not pass.
+   */
+  hasBadNews: v.optional(flag),
   /** The anomaly to display. It includes the complete operations, so it can be drawn without the history. */
   counterexample: v.optional(Counterexample),
   checks: list(Verdict),

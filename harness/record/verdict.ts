@@ -107,6 +107,7 @@ export const Verdict: Schema<knossos.Verdict> = recordOf<knossos.Verdict>({
   valid: v.union([flag, v.literal('unknown')], 'true, false or unknown'),
   reason: v.optional(string),
   reasonKind: v.optional(oneOf('malformed operation', 'unsupported operation')),
+  isSuspicious: v.optional(flag),
   disproves: v.optional(list(string)),
   anomalies: list(Anomaly),
   allowed: v.optional(list(Anomaly)),

@@ -14,7 +14,7 @@ import type { ChildFunctions, Failure, ParentFunctions } from './child-protocol.
 import type { Observer } from './run-test.ts';
 import { shrinkRun } from './shrink/shrink-run.ts';
 import { testSystem } from './test-system.ts';
-import { outcomeOf, ThreadPolicy } from './thread-policy.ts';
+import { hasCrashed, ThreadPolicy } from './thread-policy.ts';
 import { tryOne } from './try-one.ts';
 
 const print = (): void => {};
@@ -67,7 +67,7 @@ const functions: ChildFunctions = {
       ),
     );
     const { folder, plan, result, annotations } = run;
-    const isCutShort = annotationsNamed(annotations, 'interrupted').length > 0 && !outcomeOf(run).hasCrashed;
+    const isCutShort = annotationsNamed(annotations, 'interrupted').length > 0 && !hasCrashed(run);
     return { folder, plan, result, isCutShort };
   },
   tryTest({ isDistrusted, isHelper, ...test }) {

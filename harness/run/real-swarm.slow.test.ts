@@ -13,7 +13,11 @@ import { runRealSwarm } from './real-swarm.ts';
  */
 async function swarmOf(
   tests: TestOptions[],
-  { night, interruptedSeed }: Pick<Plan, 'night'> & { interruptedSeed?: number } = {},
+  {
+    night,
+    interruptedSeed,
+    system = 'raft',
+  }: Pick<Plan, 'night'> & { interruptedSeed?: number; system?: string } = {},
 ) {
   using results = mkdtempDisposableSync(join(tmpdir(), 'labrys-real-swarm-'));
   const announced: string[] = [];
@@ -25,7 +29,7 @@ async function swarmOf(
     results: results.path,
   } as const;
   const run = await runRealSwarm(
-    'raft',
+    system,
     tests.map((options, i) => ({ ...common, seed: i + 1, ...options })),
     {
       print() {},
@@ -45,7 +49,7 @@ const night = { name: '2026-11-21T02-14-07', test: 'npx labrys test raft --nemes
 test('a swarm that passes has the totals of all its tests, even if the last one is undecided', async () => {
   const { run, announced, recorded } = await swarmOf([{}, {}, {}, {}, TOO_SHORT]);
   expect([run.result.verdict, run.plan.seed, announced, recorded]).toEqual(['pass', 4, [], 5]);
-  expect(run.result.sentence).toMatch(/^5 tests with .* 1 of them had no verdict/);
+  expect(run.result.sentence).toMatch(/^5 tests with .* 1 of them had no verdict\. The reason was: \w/);
 });
 
 test('a swarm stops at its first violation', async () => {
@@ -70,4 +74,19 @@ test('an interrupted swarm is not represented by an earlier test that passed', a
   const { run, trend } = await swarmOf([{}, {}, {}], { night, interruptedSeed: 2 });
   expect([run.plan.seed, run.interrupted]).toEqual([2, true]);
   expect(trend).toMatchObject([{ run: run.plan.run }]);
+});
+
+const system = join(import.meta.dirname, 'testing/fails-to-start.ts');
+const FAILS = { options: { start: 'fails' } };
+const SHORT = { time: 1000 };
+
+test('a swarm goes on after a test that could not start, and says why', async () => {
+  const { run, recorded } = await swarmOf([FAILS, SHORT, SHORT, SHORT, SHORT], { system });
+  expect([run.result.verdict, recorded]).toEqual(['pass', 5]);
+  expect(run.result.sentence).toContain('the port is taken');
+});
+
+test('a swarm stops if nothing can start', async () => {
+  const { run, recorded } = await swarmOf([FAILS, FAILS, FAILS, SHORT], { system });
+  expect([run.result.verdict, recorded]).toEqual(['could-not-run', 3]);
 });

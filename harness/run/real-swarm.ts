@@ -1,6 +1,5 @@
 /** Runs the tests of a swarm on real nodes, one after the other. */
 import { rmSync } from 'node:fs';
-import { escapeControls } from 'knossos-js/results';
 import type { Test } from '../plan/command-line.ts';
 import { recordedOf } from '../plan/divide-swarm.ts';
 import { prepare } from '../plan/prepare.ts';
@@ -11,18 +10,21 @@ import { checkRun, workloadOf } from './check-run.ts';
 import { ResultFiles } from './folder-store.ts';
 import { recordTest, type RecordedRun } from './record-test.ts';
 import type { Observer, EngineOptions } from './run-test.ts';
-import { figuresOf, NO_TESTS, withTest } from './swarm-totals.ts';
+import { figuresOf, NO_TESTS, whyNoVerdict, withTest } from './swarm-totals.ts';
 import { outcomeOf } from './thread-policy.ts';
+
+/** If this many tests in a row cannot run, the others would probably fail in the same way. */
+const MOST_FAILURES = 3;
 
 /**
  * Records each test in its own directory, and returns the run that represents the swarm (see {@link recordedOf}). Every
  * test is saved to disk, because a run on real nodes cannot be reproduced exactly.
  *
- * The swarm stops at the first violation, when it is interrupted, or when most of its tests could not run. The observer
+ * The swarm stops at the first violation, when it is interrupted, or when several tests in a row could not run. The observer
  * is notified only of violations, because any other verdict applies to a single test and not to the whole swarm.
  *
  * In a nightly run, the swarm counts as one test. Only the run that represents it is added to the trend file, and the
- * directories of the other runs are removed, unless a node crashed in them.
+ * directories of the other runs are removed, unless they saw bad news.
  */
 export async function runRealSwarm(
   system: Test['system'],
@@ -41,7 +43,7 @@ export async function runRealSwarm(
   const discard = (outcome: (typeof outcomes)[number]): void => {
     const folder = runs.get(outcome)?.folder;
     runs.delete(outcome);
-    if (night && folder !== undefined && !outcome.hasCrashed)
+    if (night && folder !== undefined && !outcome.hasBadNews)
       rmSync(folder, { recursive: true, force: true });
   };
   const conclude = (run: RecordedRun): RecordedRun => {
@@ -60,27 +62,28 @@ export async function runRealSwarm(
     const prepared = await prepare(system, options);
     const test = { ...prepared, plan: { ...prepared.plan, night: night && { ...night, isPart: true } } };
     const run = await recordTest(test, options, { ...observer, onVerdict }, { needsMap });
-    const { verdict, reason = '' } = run.result;
+    const { verdict } = run.result;
     if (verdict === 'violation') return conclude(run);
     const outcome = outcomeOf(run);
     if (run.interrupted) {
-      // The swarm was interrupted. If one of its finished tests crashed or could not run, report that test. Never
+      // The swarm was interrupted. If one of its finished tests saw bad news, report that test. Never
       // report a test that passed, because the swarm as a whole did not finish.
-      const failures = outcomes.filter((one) => one.hasCrashed || one.verdict === 'could-not-run');
+      const failures = outcomes.filter((one) => one.hasBadNews);
       outcomes.push(outcome);
       runs.set(outcome, run);
       const chosen = runs.get(failures.length > 0 ? recordedOf(failures) : outcome) as RecordedRun;
       return conclude({ ...chosen, interrupted: true });
     }
-    for (const earlier of outcomes) if (earlier.verdict === verdict && !earlier.hasCrashed) discard(earlier);
+    for (const earlier of outcomes) if (earlier.verdict === verdict && !earlier.hasBadNews) discard(earlier);
     outcomes.push(outcome);
     runs.set(outcome, run);
     totals = withTest(totals, figuresOf(run, prepared.faultKinds ?? []));
     const which = `test ${i + 1} of ${tests.length}`;
     print(
-      verdict === 'pass' ? `no violation in ${which}` : `no verdict in ${which}: ${escapeControls(reason)}`,
+      verdict === 'pass' ? `no violation in ${which}` : `no verdict in ${which}: ${whyNoVerdict(run.result)}`,
     );
-    if (2 * outcomes.filter((one) => one.verdict === 'could-not-run').length > outcomes.length) break;
+    const latest = outcomes.slice(-MOST_FAILURES).filter((one) => one.verdict === 'could-not-run');
+    if (latest.length === MOST_FAILURES) break;
   }
   const run = runs.get(recordedOf(outcomes)) as RecordedRun;
   if (run.result.verdict !== 'pass') return conclude(run);

@@ -1,3 +1,6 @@
+import { escapeControls } from 'knossos-js/results';
+import { kindOfError } from '../record/error-kinds.ts';
+import type { Result } from '../record/result.ts';
 import type { SwarmTotals } from '../record/plan.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
 import type { Run } from './run-test.ts';
@@ -7,14 +10,26 @@ export const NO_TESTS: SwarmTotals = { tests: 0, undecided: 0, operations: 0, ok
 
 /** The contribution of one test to the totals of its swarm. */
 export interface SwarmFigures extends Pick<SwarmTotals, 'undecided' | 'operations' | 'ok' | 'rarePaths'> {
+  /** Why the test had no verdict, if it had none. */
+  readonly reason?: string | undefined;
   /** The kinds of fault that were available to the swarm. See {@link PreparedTest.faultKinds}. */
   readonly faultKinds: readonly string[];
   /** The names of the faults that occurred, with one entry per occurrence. */
   readonly faults: readonly string[];
 }
 
+/** Returns the reason why a test neither passed nor found a violation, on one line. */
+export function whyNoVerdict({ reason = '', reasonKind, evidence }: Result): string {
+  const missing = reasonKind === 'too little happened' ? evidence.find(({ enough }) => !enough) : undefined;
+  const detail = missing ? ` (${missing.what}: ${missing.seen}; required: ${missing.required})` : '';
+  return escapeControls(`${reason}${detail}`);
+}
+
+const MAX_REASONS = 3;
+
 export const figuresOf = ({ result, annotations }: Run, faultKinds: readonly string[]): SwarmFigures => ({
   undecided: Number(result.verdict !== 'pass'),
+  ...(result.verdict !== 'pass' && { reason: whyNoVerdict(result) }),
   operations: result.metrics.operations,
   ok: result.metrics.ok,
   faultKinds,
@@ -33,7 +48,12 @@ export function withTest(totals: SwarmTotals, test: SwarmFigures): SwarmTotals {
   const rarePaths = new Map(Object.entries(totals.rarePaths ?? {}));
   for (const [name, tests] of Object.entries(test.rarePaths ?? {}))
     rarePaths.set(name, (rarePaths.get(name) ?? 0) + tests);
+  const { reasons: known = [] } = totals;
+  const { reason } = test;
+  const isNew = reason !== undefined && !known.map(kindOfError).includes(kindOfError(reason));
+  const reasons = (isNew ? [...known, reason] : known).slice(0, MAX_REASONS);
   return {
+    ...(reasons.length > 0 && { reasons }),
     ...(rarePaths.size > 0 && { rarePaths: Object.fromEntries(rarePaths) }),
     tests: totals.tests + 1,
     undecided: totals.undecided + test.undecided,

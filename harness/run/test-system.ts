@@ -13,7 +13,7 @@ import type { Observer, EngineOptions } from './run-test.ts';
 import { Scheduler } from './scheduler.ts';
 import { searchSwarm, type SearchOptions } from './search.ts';
 import type { Print } from './store.ts';
-import { NO_TESTS, withTest } from './swarm-totals.ts';
+import { NO_TESTS, whyNoVerdict, withTest } from './swarm-totals.ts';
 import { ThreadPolicy, withReusedThreads, type TrialRun } from './thread-policy.ts';
 import type { Selected } from './try-one.ts';
 
@@ -84,10 +84,14 @@ export async function testSystem(
   }
   // If the selected test passed, record it in threads left over from earlier runs, which is faster. Otherwise use fresh
   // threads, because state in a reused thread could cause a false violation.
-  const isReused = selected.verdict === 'pass' && !selected.hasCrashed && threads.reusesThreads(prepared);
+  const isReused = selected.verdict === 'pass' && !selected.hasBadNews && threads.reusesThreads(prepared);
   const environment = isReused ? withReusedThreads(prepared) : undefined;
   const isRepeated = ({ verdict }: Result): boolean =>
-    isReused ? verdict !== 'violation' : !isFailure(selected.verdict) || isFailure(verdict);
+    isReused
+      ? verdict !== 'violation'
+      : isFailure(selected.verdict)
+        ? isFailure(verdict)
+        : !selected.hasBadNews || verdict !== 'pass';
   const onVerdict: Observer['onVerdict'] = (known) =>
     void (isRepeated(known.result) && observer.onVerdict?.(known));
   const run = await recordTest(
@@ -131,12 +135,13 @@ export async function selectTest(
   let totals = NO_TESTS;
   let violation: TrialRun | undefined;
   for await (const { tried, run } of searchSwarm(swarm, search)) {
-    const { options, verdict, hasCrashed, plan, result } = tried;
-    done.push({ options, verdict, hasCrashed, sentence: result.sentence });
+    const { options, verdict, hasBadNews, plan, result } = tried;
+    done.push({ options, verdict, hasBadNews, sentence: result.sentence });
     totals = withTest(totals, tried.figures);
     const outcome = verdict === 'pass' ? 'no violation' : 'no verdict';
     if (verdict === 'violation') violation = run;
     else print(`${outcome} in test ${done.length}${count}: ${localCommand(plan.reproduce)}`);
+    if (verdict !== 'pass' && verdict !== 'violation') print(`  ${whyNoVerdict(result)}`);
   }
   const decided = done.filter(({ verdict }) => verdict === 'pass' || verdict === 'violation').length;
   const recorded = { ...recordedOf(done), decided, violation, isDistrusted: search.threads?.isDistrusted };

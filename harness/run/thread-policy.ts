@@ -8,6 +8,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { ClientError, EnvironmentError } from '../errors.ts';
 import type { SwarmOutcome } from '../plan/divide-swarm.ts';
 import { openEnvironment, type PreparedTest } from '../plan/prepare.ts';
 import type { RuntimeEnvironment } from '../plan/select-runtime.ts';
@@ -193,18 +194,27 @@ function after(known: Knowledge, { outcome }: Attempt, decision: Decision, hasRe
   };
 }
 
-/** Returns a run's verdict, and whether a node crashed even though the plan does not allow crashes. */
-export const outcomeOf = ({ plan, result, annotations }: Run): Required<SwarmOutcome> => ({
-  verdict: result.verdict,
-  hasCrashed: !plan.requires.allowCrashes && annotations.some(({ name }) => name === 'crash'),
-});
+/** Returns whether a node crashed even though the plan does not allow crashes. */
+export const hasCrashed = ({ plan, annotations }: Run): boolean =>
+  !plan.requires.allowCrashes && annotations.some(({ name }) => name === 'crash');
+
+/**
+ * Returns a run's verdict, and whether it saw bad news. A run that could not run is bad news, unless the environment
+ * kept it from starting. A node that exits or hangs while it starts is a problem of the system.
+ */
+export function outcomeOf(run: Run): Required<SwarmOutcome> {
+  const { result, failure } = run;
+  const isEnvironment = failure instanceof EnvironmentError && !(failure instanceof ClientError);
+  const hasFailed = result.verdict === 'could-not-run' && !(isEnvironment && result.metrics.operations === 0);
+  return { verdict: result.verdict, hasBadNews: hasFailed || result.hasBadNews === true || hasCrashed(run) };
+}
 
 function kindOf(run: Run | undefined): Attempt['outcome'] {
   if (run === undefined || run.failure !== undefined) return 'failure';
-  const { verdict, hasCrashed } = outcomeOf(run);
+  const { verdict } = run.result;
   if (verdict === 'violation') return 'violation';
   if (verdict === 'could-not-run') return 'failure';
-  return hasCrashed ? 'crash' : 'harmless';
+  return hasCrashed(run) ? 'crash' : 'harmless';
 }
 
 /** Creates an environment in which all programs start in threads that earlier programs have used. */

@@ -76,6 +76,8 @@ export async function tryOne(
   const roles = annotationsNamed(annotations, 'role');
   const tried: Trial = {
     ...outcomeOf(run),
+    // A simulation does not depend on the environment, so a test that cannot run is never forgiven.
+    ...(result.verdict === 'could-not-run' && { hasBadNews: true }),
     options,
     plan,
     result,

@@ -13,6 +13,7 @@ import {
 import { ROWS, WITHOUT_ROWS, type Expected, type Row } from './expectations.ts';
 import { GAPS, isGap } from './gaps.ts';
 import { LASTING, MISTAKES, TIMINGS, VARIANTS, type Mistake, type Variant } from './store/mistakes.ts';
+import { troublesSection } from './troubles.ts';
 
 const LETTERS: Readonly<Record<Expected, string>> = {
   found: 'F',
@@ -165,6 +166,8 @@ The following variants of the reference store are correct, although some behave 
 The exceptions are ${WEAK_VARIANTS.map(code).join(' and ')}, which are correct only under weak models and are used only in [the tests that allow them](#definitions-and-reasons).
 
 ${bullets(VARIANTS, (name) => `In the store variant ${name},`)}
+
+${troublesSection()}
 
 ## Known gaps
 

@@ -108,6 +108,7 @@ function check(history: History, withinMs: number): Verdict {
   return verdictFrom('orders', {
     anomalies: examplesOf(anomalies),
     reason,
+    isSuspicious: true,
     extents: extentsByKind(anomalies, counts.orders, 'orders', EFFECTS),
     facts: counts,
   });

@@ -1,4 +1,12 @@
-import { deadline, HttpClient, type HttpRequest, type Node, NotApplied, type SystemContext } from 'labrys';
+import {
+  deadline,
+  HttpClient,
+  type HttpRequest,
+  type Node,
+  NotApplied,
+  type SystemContext,
+  Violation,
+} from 'labrys';
 
 /**
  * The connection timeout. It is long enough for any live node, because the kernel accepts connections even while the
@@ -138,5 +146,7 @@ const NEVER_PROPOSED = [
 
 function errorFor(status: number, error: string): Error {
   const message = `etcd answered ${status}: ${error.slice(0, 200)}`;
+  // The members raise this alarm when they find that their data differ.
+  if (error.includes('etcdserver: corrupt cluster')) return new Violation(message);
   return NEVER_PROPOSED.some((text) => error.includes(text)) ? new NotApplied(message) : new Error(message);
 }

@@ -1,5 +1,13 @@
 import type { ClientSession, Db, Document, Long, MongoClient, MongoClientOptions, Timestamp } from 'mongodb';
-import { type Connection, deadline, type Node, NotApplied, type Settings, type SystemContext } from 'labrys';
+import {
+  type Connection,
+  deadline,
+  type Node,
+  NotApplied,
+  type Settings,
+  type SystemContext,
+  Violation,
+} from 'labrys';
 import { libraryRetries } from '../library-retries.ts';
 import { untilAborted } from '../sql-session.ts';
 import { SET } from './config.ts';
@@ -338,6 +346,8 @@ export class ReplicaSet {
       // Remove the connection's number from the library's message, so that errors of the same kind have the same
       // message.
       const message = (cause as Error).message.replace(/^connection \d+ to/, 'the connection to');
+      if ((cause as { codeName?: string }).codeName === 'DataCorruptionDetected')
+        throw new Violation(message, { cause });
       // An error describes only the last attempt. An earlier attempt, made by the library or by a router, may have
       // taken effect.
       const isRejected =
@@ -379,6 +389,17 @@ export class ReplicaSet {
  */
 const isRejection = (error: unknown): boolean =>
   REJECTIONS.has(codeOf(error)) && (error as Error).name !== 'MongoWriteConcernError';
+
+/**
+ * Matches the errors of transactions that conflicted. Their outcome is recorded as unknown if the library or a router
+ * may have made an earlier attempt.
+ */
+export const expectedErrors = [
+  /^the transaction was aborted/,
+  /write ?conflict/i,
+  /E11000/,
+  /has been aborted/,
+];
 
 const isConflict = (error: unknown): boolean => [112, 11000].includes(codeOf(error) as number);
 

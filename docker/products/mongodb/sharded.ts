@@ -1,6 +1,6 @@
 import { defineSystem, type Member, type Node, type SystemContext } from 'labrys';
 import { clients, COLLECTIONS } from './clients.ts';
-import { commandOnce, DATABASE, type Document, helloOf, withClient } from './connection.ts';
+import { commandOnce, DATABASE, type Document, helloOf, withClient, expectedErrors } from './connection.ts';
 import {
   hasTransactions,
   MAINTENANCE_TIMEOUT_MS,
@@ -100,6 +100,7 @@ export const sharded = defineSystem({
     }),
   }),
   clients,
+  expectedErrors,
   promises: ['linearizable', 'snapshot-isolation'],
 });
 

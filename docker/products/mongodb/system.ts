@@ -2,7 +2,7 @@ import { defineSystem, type Leader, type Node, type SystemContext, UsageError } 
 import { tokensOption } from '../session-tokens.ts';
 import { clients } from './clients.ts';
 import { FIRST_FOLDER, SET } from './config.ts';
-import { commandOnce, type Hello, helloOf } from './connection.ts';
+import { commandOnce, type Hello, helloOf, expectedErrors } from './connection.ts';
 import { membership } from './membership.ts';
 import {
   compact,
@@ -137,6 +137,7 @@ export default defineSystem({
   },
   clients: [...clients, causalSessionsClient, watchClient],
   // MongoDB's transactions read from a snapshot, so they provide snapshot isolation but not serializability.
+  expectedErrors,
   promises: (options, workload) =>
     workload === 'sessions' ? promisesToSessions(options) : ['linearizable', 'snapshot-isolation'],
 });

@@ -11,6 +11,15 @@ import { type Row, type Session, sessionOf, untilAborted } from '../sql-session.
 const CONNECT_MS = 2_000;
 /** The SQLSTATE codes for a serialization failure and a deadlock. */
 const CONFLICTS = new Set(['40001', '40P01']);
+/**
+ * Matches the SQLSTATE codes that are normal without a fault: a violated constraint, a write to a standby, a rollback
+ * after a conflict, and a lock that is not available.
+ */
+const EXPECTED = /^(23...|25006|40...|55P03)$/;
+/** The SQLSTATE codes `data_corrupted` and `index_corrupted`. */
+const CORRUPTIONS = new Set(['XX001', 'XX002']);
+
+const codeOf = (error: Error): string => (error as { code?: string }).code ?? '';
 
 /**
  * The schema that holds Labrys' tables when a test runs against the user's own database. A separate schema keeps their
@@ -71,7 +80,11 @@ export async function connectTo(
     // closed.
     isRejection: (error) =>
       (error as { severity?: string }).severity === 'ERROR' || error.message.endsWith('is not queryable'),
-    isConflict: (error) => CONFLICTS.has((error as { code?: string }).code ?? ''),
+    isConflict: (error) => CONFLICTS.has(codeOf(error)),
+    isExpected: (error) => EXPECTED.test(codeOf(error)),
+    // Older versions report a missing part of a large value as an internal error.
+    isCorruption: (error) =>
+      CORRUPTIONS.has(codeOf(error)) || error.message.startsWith('missing chunk number'),
     ...(whilePrepared && {
       async commit() {
         const id = randomUUID();

@@ -147,6 +147,8 @@ const REJECTIONS = new Set([
   'BUSY',
   'EXECABORT',
 ]);
+/** The rejections with which a server says that it cannot save its data, or has no memory left. */
+const UNEXPECTED = new Set(['MISCONF', 'OOM']);
 /** The errors that the client library raises for commands that it never sent. */
 const NEVER_SENT = new Set(['ClientOfflineError', 'ClientClosedError']);
 
@@ -154,5 +156,7 @@ function rejection(error: unknown): NotApplied | undefined {
   if (!(error instanceof Error) || error instanceof NotApplied) return error as undefined;
   const [code = ''] = error.message.split(' ');
   const notApplied = REJECTIONS.has(code) || NEVER_SENT.has(error.constructor.name);
-  return notApplied ? new NotApplied(error.message, { cause: error }) : undefined;
+  return notApplied
+    ? new NotApplied(error.message, { cause: error, unexpected: UNEXPECTED.has(code) })
+    : undefined;
 }

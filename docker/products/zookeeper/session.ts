@@ -1,5 +1,5 @@
 import { connect, type Socket } from 'node:net';
-import { NotApplied, parseAddress } from 'labrys';
+import { NotApplied, parseAddress, Violation } from 'labrys';
 import { splitFrames } from './frames.ts';
 import { Reader, Writer } from './jute.ts';
 
@@ -20,6 +20,7 @@ const REJECTIONS: Readonly<Record<number, string>> = {
   [-110]: 'node exists',
 };
 const SESSION_EXPIRED = -112;
+const DATA_INCONSISTENCY = -3;
 
 /** Thrown when the server rejects a request with `no node`, `bad version` or `node exists`. */
 export class ZooKeeperError extends Error {}
@@ -131,6 +132,7 @@ export class Session {
     const rejection = REJECTIONS[code];
     if (rejection !== undefined) throw new ZooKeeperError(rejection);
     this.#end(new Error(`ZooKeeper answered ${code}`));
+    if (code === DATA_INCONSISTENCY) throw new Violation('ZooKeeper found a data inconsistency');
     throw code === SESSION_EXPIRED
       ? new NotApplied('the session has expired')
       : new Error(`ZooKeeper answered ${code}`);

@@ -55,7 +55,7 @@ test('the last pass stands for a search, unless more than a fifth is undecided',
 
 test('a crash stands for a search, however many seeds pass', () => {
   const search = new Search();
-  search.add(1, [{ ...(tried('undecided')[0] as SeedTrial), hasCrashed: true }]);
+  search.add(1, [{ ...(tried('undecided')[0] as SeedTrial), hasBadNews: true }]);
   for (let seed = 2; seed < 10; seed++) search.add(seed, tried('pass'));
   expect(search.representative?.seed).toBe(1);
 });

@@ -14,7 +14,7 @@ import type { NightTest } from './read-tests.ts';
 export interface SeedTrial
   extends
     Pick<TrialRun, 'options' | 'verdict' | 'elections' | 'faults' | 'states'>,
-    Partial<Pick<TrialRun, 'plan' | 'result' | 'hasCrashed' | 'hasReused'>> {
+    Partial<Pick<TrialRun, 'plan' | 'result' | 'hasBadNews' | 'hasReused'>> {
   readonly signatures: readonly string[];
   /** How long the test took in real time, in milliseconds. */
   readonly tookMs: number;
@@ -68,7 +68,7 @@ export class Search {
    * resolves to true if the rerun reproduced the failure. The key is a violation's signature, or `could-not-run`.
    */
   readonly #recorded = new Map<string, Promise<boolean>>();
-  #crashed: SeedTest | undefined;
+  #withBadNews: SeedTest | undefined;
   #longestMs = 0;
   #lastMs = 0;
   #seconds = 0;
@@ -113,18 +113,20 @@ export class Search {
       for (const state of states) this.#states.add(state);
     }
     const tried = recordedOf(tests);
-    if (tried.verdict === 'undecided' && tried.hasCrashed) this.#crashed ??= { seed, tried };
+    if (tried.verdict === 'undecided' && tried.hasBadNews) this.#withBadNews ??= { seed, tried };
   }
 
   /**
-   * The test to record as a representative of all tests without a violation. It is the first test in which a node
-   * crashed, if there is one. Otherwise it is the last test that passed, or the last undecided test if too many were
+   * The test to record as a representative of all tests without a violation. It is the first test that saw bad
+   * news, such as a crash, if there is one. Otherwise it is the last test that passed, or the last undecided test if too many were
    * undecided for an overall pass.
    */
   get representative(): SeedTest | undefined {
     const { pass, undecided } = this.#verdicts;
     const [passed, open] = [this.#lastTests.get('pass'), this.#lastTests.get('undecided')];
-    return this.#crashed ?? (jointVerdict(pass, undecided) === 'pass' ? (passed ?? open) : (open ?? passed));
+    return (
+      this.#withBadNews ?? (jointVerdict(pass, undecided) === 'pass' ? (passed ?? open) : (open ?? passed))
+    );
   }
 
   /**

@@ -122,6 +122,7 @@ function progress({ afterHealing, committedAfterHealing }: Tally): Verdict[] {
       checker: 'progress (AC4)',
       valid: committedAfterHealing > 0 || 'unknown',
       ...(committedAfterHealing === 0 && {
+        ...(afterHealing > 0 && { isSuspicious: true }),
         reason:
           `after all faults were healed, 0 of ${afterHealing} transactions with ` +
           'only yes votes were committed; allow more time after healing',

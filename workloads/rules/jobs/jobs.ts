@@ -17,8 +17,11 @@ import {
   examplesOf,
   extentsByKind,
   firstWhere,
+  isCloseTo,
   verdictFrom,
+  type Occasion,
 } from 'knossos-js/authoring';
+import { idleWorkers } from './idle-workers.ts';
 import { bindingCancelOf, lifecyclesOf, successOf, type JobLifecycle } from './lifecycles.ts';
 
 /**
@@ -103,6 +106,13 @@ const CLOCK_ERROR_MS = 10;
  * recover.
  */
 const AFTEREFFECT_MS = 1000;
+/** How long it may take until the queue has durably recorded that a job was added, or that an attempt has ended. */
+const RECORDING_MS = 1500;
+/**
+ * A fault explains any number of repeated jobs that ran during it, or within these margins of it. Of the other jobs, it
+ * explains only a few. More is both this count and this fraction.
+ */
+const IN_BULK = { beforeMs: 300, afterMs: 1000, jobs: 5, share: 0.3 };
 
 class JobCheck {
   readonly #promises: JobPromises;
@@ -126,6 +136,10 @@ class JobCheck {
    * allow it.
    */
   readonly #seen = { lost: 0, duplicated: 0, overlapping: 0, reordered: 0 };
+  /** The jobs that ran again after they had succeeded, but for which a fault was close enough. */
+  readonly #excused = new Map<JobLifecycle, Anomaly>();
+  /** Whether jobs have not run that a wrong clock may have postponed. */
+  #isPostponed = false;
 
   constructor(
     history: History,
@@ -152,14 +166,19 @@ class JobCheck {
       for (const [group, members] of Map.groupBy(lifecycles, (lifecycle) => lifecycle.group))
         if (group !== undefined) this.#checkOrder(members);
     const reason = this.#checkLosses();
+    this.#checkBulk();
     const [doubt] = this.#doubts;
+    const idle = this.#checkWorkers();
+    const others = new Set(this.#doubts.map(({ key }) => key)).size - 1;
     return verdictFrom('jobs', {
       anomalies: examplesOf(this.#anomalies),
       reason: doubt
-        ? `${doubt.explanation} No fault explains this, but it could also happen if a worker stalled ` +
+        ? `${doubt.explanation} No fault explains this${others > 0 ? `, or what happened to ${count(others, 'other job')}` : ''}, but it could also happen if a worker stalled ` +
           `for the whole lease of ${duration(this.#promises.lease * NS_PER_MS)}. Repeat the test ` +
           'with a lower rate, or state the queue’s real lease with --with lease=MS'
-        : reason,
+        : (idle ?? reason),
+      // A wrong clock explains why jobs have not run.
+      isSuspicious: !(this.#isPostponed && doubt === undefined && idle === undefined),
       extents: extentsByKind(this.#anomalies, lifecycles.length, 'jobs', EFFECTS),
       facts: { jobs: lifecycles.length, ...this.#seen },
     });
@@ -199,12 +218,17 @@ class JobCheck {
         ? `${started(later)}, while ${workerOf(earlier)} was still running it.`
         : `${started(later)}, although ${workerOf(earlier)} had finished it${atTime(earlier.returnTime)}.`;
       const kind = running ? 'overlapping attempts' : 'duplicated job';
-      const isCause = (fault: Disturbance): boolean => this.#mayTakeJob(fault, before, later);
+      // A job is repeated if its addition was repeated, or if the queue did not learn the outcome of an attempt.
+      const occasions = [add, ...before].map(({ callTime, returnTime }) => ({
+        from: callTime,
+        to: Math.min(later.callTime, returnTime + RECORDING_MS * NS_PER_MS),
+      }));
       isReported = this.#reportUnlessLost(
         anomalyOf(kind, id, [add, earlier], later, explanation),
         lifecycle,
         later,
-        isCause,
+        (fault) => this.#mayTakeJob(fault, before, later),
+        occasions,
       );
     }
     for (const what of found) this.#seen[what]++;
@@ -226,23 +250,59 @@ class JobCheck {
 
   /**
    * Reports an anomaly in an attempt to run a job, unless the attempt is justified. It is justified if a fault or an
-   * expired lease may have taken the job away from an earlier worker before the attempt started. Returns true if the
-   * anomaly was reported as a violation.
+   * expired lease may have taken the job away from an earlier worker before the attempt started. Even then, it prevents
+   * a pass unless such a fault was close to one of the `occasions`. Returns true if the anomaly was reported as a
+   * violation.
    */
   #reportUnlessLost(
     found: Anomaly,
     lifecycle: JobLifecycle,
     { callTime }: Operation,
     isCause: (fault: Disturbance) => boolean,
+    occasions: readonly Occasion[] = [{ from: lifecycle.add.callTime, to: callTime }],
   ): boolean {
-    if (this.#mayHaveExpired(lifecycle, callTime)) {
-      if (!this.#faultsDuring(lifecycle, callTime, this.#promises.within).some(isCause))
-        this.#doubts.push(found);
-      return false;
+    if (
+      !this.#mayHaveExpired(lifecycle, callTime) &&
+      !this.#faultsDuring(lifecycle, callTime).some(isCause)
+    ) {
+      this.#anomalies.push(found);
+      return true;
     }
-    if (this.#faultsDuring(lifecycle, callTime).some(isCause)) return false;
-    this.#anomalies.push(found);
-    return true;
+    const isExplained = this.#faults.some(
+      (fault) => occasions.some((occasion) => isCloseTo(fault, occasion)) && isCause(fault),
+    );
+    if (!isExplained) this.#doubts.push(found);
+    else if (found.kind === 'duplicated job' && !this.#excused.has(lifecycle))
+      this.#excused.set(lifecycle, found);
+    return false;
+  }
+
+  /** Withdraws the excuse for repeated jobs if repetition is common even among the jobs that no fault hit directly. */
+  #checkBulk(): void {
+    if (this.#excused.size < IN_BULK.jobs) return;
+    const faults = this.#faults.map((fault) => ({ ...fault, aftermath: IN_BULK.afterMs * NS_PER_MS }));
+    const spared = this.#lifecycles.filter((lifecycle) => {
+      const success = successOf(lifecycle);
+      if (success === undefined) return false;
+      const occasion = {
+        from: lifecycle.add.callTime,
+        to: success.returnTime + IN_BULK.beforeMs * NS_PER_MS,
+      };
+      return !faults.some((fault) => isCloseTo(fault, occasion));
+    });
+    const repeated = spared.flatMap((lifecycle) => this.#excused.get(lifecycle) ?? []);
+    if (repeated.length < Math.max(IN_BULK.jobs, IN_BULK.share * spared.length)) return;
+    for (const found of repeated) this.#doubts.push(found);
+  }
+
+  /** Returns the reason why the history cannot pass if a worker has stopped taking jobs. */
+  #checkWorkers(): string | undefined {
+    const attempts = this.#lifecycles.flatMap((job) => job.attempts).toSorted((a, b) => a.call - b.call);
+    const idle = idleWorkers(attempts, this.#nodes, this.#healedAt, this.#faults);
+    const last = attempts.findLast(({ node }) => node === idle[0]);
+    if (idle.length === 0 || last === undefined) return undefined;
+    const since = attempts.filter(({ call }) => call > last.call).length;
+    return `${idle[0]} started its last job${atTime(last.callTime)}, and took none of the ${since} after that, although all faults were healed; look at its output to see whether it has given up`;
   }
 
   /**
@@ -255,10 +315,12 @@ class JobCheck {
 
   /**
    * Returns the faults that may have affected the job, because they were active at some point in a time window. The
-   * window begins `beforeMs` before the job was added, and ends at `until`.
+   * window begins shortly before the job was added, and ends at `until`.
    */
-  #faultsDuring({ add }: JobLifecycle, until: number, beforeMs = AFTEREFFECT_MS): Disturbance[] {
-    return this.#faults.filter(({ from, to }) => from <= until && to >= add.callTime - beforeMs * NS_PER_MS);
+  #faultsDuring({ add }: JobLifecycle, until: number): Disturbance[] {
+    return this.#faults.filter(
+      ({ from, to }) => from <= until && to >= add.callTime - AFTEREFFECT_MS * NS_PER_MS,
+    );
   }
 
   #checkStarts(lifecycle: JobLifecycle): void {
@@ -383,6 +445,7 @@ class JobCheck {
         this.#anomalies.push({ ...anomaly('lost job', [add, ...attempts], explanation), key: id });
       }
     }
+    this.#isPostponed = postponed > 0;
     if (postponed > 0)
       return (
         `${count(postponed, 'job')} had not run when the test ended, but a wrong clock may have ` +

@@ -132,6 +132,7 @@ function check(
   const unwritten = anomalies.length === 0 && begins === 'entries' ? unwrittenReads(history, updates) : [];
   return verdictFrom('watches', {
     anomalies: examplesOf([...anomalies, ...unwritten]),
+    isSuspicious: facts.events > 0,
     reason:
       facts.events === 0
         ? 'no watcher received an event after its first response, so no violation could be observed'

@@ -177,6 +177,7 @@ function check(history: History, options: BankOptions): Verdict {
   return verdictFrom('bank', {
     anomalies,
     reason,
+    isSuspicious: unanswered > 0,
     disproves: ['serializable', 'snapshot isolation'],
     extents: Object.entries(effects).flatMap(([kind, effect]) =>
       extent(counts[kind as Kind], counts.reads, 'reads', effect, kind),

@@ -145,6 +145,7 @@ function check(history: History, withinMs: number, context: CheckContext): Verdi
   return verdictFrom('convergence', {
     anomalies: [...anomalies, ...examplesOf(unexplained)],
     reason: mixed ?? missingEvidence(counts, unread, context.nodes?.length === 1),
+    isSuspicious: unread.length > 0,
     disproves: ['linearizable', 'convergence'],
     unseen: unseen.length > 0 ? sumOf(unseen) : undefined,
     extents: [

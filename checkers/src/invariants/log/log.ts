@@ -96,6 +96,7 @@ function check(history: History): Verdict {
   );
   return verdictFrom('log', {
     anomalies: [...anomalies, ...uncommitted].slice(0, EXPLAINED_MAX),
+    isSuspicious: true,
     reason: unseen.length > 0 ? whyUnseen(unseen) : undefined,
     disproves: ['linearizable'],
     extents: [...affected.extents(), ...extentOfExamples(uncommitted, history.length, 'transactions')],

@@ -170,6 +170,7 @@ class Tally {
     return verdictFrom('set-full', {
       anomalies,
       reason: this.#whyUnknown(),
+      isSuspicious: this.#unsettled > 0 || this.#unread > 0,
       disproves: [],
       extents: this.#extents,
       facts: {

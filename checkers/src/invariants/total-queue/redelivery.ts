@@ -73,6 +73,7 @@ function check(history: History, withinMs: number): Verdict {
   const left = facts['may still be in the queue'];
   return verdictFrom('redelivery', {
     anomalies: examplesOf(anomalies),
+    isSuspicious: left > 0,
     reason: repeated
       ? `${print(repeated.input)} was enqueued twice, so its deliveries cannot be told apart; make messages unique`
       : facts.deliveries === 0

@@ -109,6 +109,7 @@ function check(history: History, mayDuplicate: boolean): Verdict {
   return verdictFrom('total queue', {
     anomalies,
     reason: missingEvidence(counts.dequeued, neverSearched),
+    isSuspicious: neverSearched > 0,
     disproves: ['linearizable', 'total queue'],
     extents: [
       ...extent(counts.lost, counts.acknowledged, 'acknowledged elements', passive('lost'), 'lost'),

@@ -1,0 +1,96 @@
+/** The outcomes of one kind of operation at one node. Times are in nanoseconds. */
+interface Outcomes {
+  /** The times at which the first and the last success before the first fault were invoked. */
+  beforeFaults?: { readonly first: number; last: number };
+  /** The time at which the latest success was invoked. */
+  lastSuccess: number;
+  /** The time at which the latest failure was invoked. */
+  lastFailure: number;
+  /** The time at which the latest failure ended. */
+  failedAt: number;
+  /** The number of failures since the latest success. */
+  failures: number;
+  error?: string | undefined;
+}
+
+/** A kind of operation that does not work as well as it did before the faults. */
+export interface BrokenOperation {
+  readonly name: string;
+  /** The nodes at which it has been failing. */
+  readonly nodes: readonly string[];
+  /** The number of nodes at which it worked at the same time before the faults, or 1 if that is more. */
+  readonly workedAt: number;
+  /** The number of failures at these nodes since each node's latest success. */
+  readonly failures: number;
+  /** The time at which the latest failure ended, in nanoseconds. */
+  readonly failedAt: number;
+  readonly error: string | undefined;
+}
+
+/**
+ * Tracks which kinds of operation work at which nodes, in order to tell whether everything works again after the
+ * faults. Roles may move from one node to another, so an operation has to work at as many nodes as before, but not at
+ * the same ones.
+ */
+export class WorkingOperations {
+  /** The outcomes, by the name of the operation and then by the node to which the client was connected. */
+  readonly #outcomes = new Map<string, Map<string, Outcomes>>();
+
+  succeeded(name: string, node: string, invokedAt: number, hadFaults: boolean): void {
+    const outcomes = this.#at(name, node);
+    outcomes.lastSuccess = Math.max(outcomes.lastSuccess, invokedAt);
+    outcomes.failures = 0;
+    if (!hadFaults) (outcomes.beforeFaults ??= { first: invokedAt, last: invokedAt }).last = invokedAt;
+  }
+
+  failed(name: string, node: string, invokedAt: number, now: number, error: string | undefined): void {
+    const outcomes = this.#at(name, node);
+    outcomes.lastFailure = Math.max(outcomes.lastFailure, invokedAt);
+    outcomes.failedAt = now;
+    outcomes.failures++;
+    outcomes.error = error;
+  }
+
+  /**
+   * Returns the operations that once succeeded, but now work at too few nodes. An operation works at a node if it has
+   * succeeded there since `healedAt`, or has not failed since its last success.
+   */
+  broken(healedAt: number): BrokenOperation[] {
+    return [...this.#outcomes].flatMap(([name, byNode]) => {
+      const all = [...byNode.values()];
+      if (all.every(({ lastSuccess }) => lastSuccess === -Infinity)) return [];
+      const spans = all.flatMap(({ beforeFaults }) => beforeFaults ?? []);
+      const workedAt = Math.max(
+        1,
+        ...spans.map(
+          (one) => spans.filter(({ first, last }) => first <= one.first && one.first <= last).length,
+        ),
+      );
+      const failing = [...byNode].filter(
+        ([, { lastSuccess, lastFailure }]) => lastSuccess < healedAt && lastSuccess < lastFailure,
+      );
+      const [latest] = failing.map(([, one]) => one).toSorted((a, b) => b.failedAt - a.failedAt);
+      if (latest === undefined || all.length - failing.length >= workedAt) return [];
+      return {
+        name,
+        nodes: failing.map(([node]) => node).toSorted(),
+        workedAt,
+        failures: failing.reduce((sum, [, { failures }]) => sum + failures, 0),
+        failedAt: latest.failedAt,
+        error: latest.error,
+      };
+    });
+  }
+
+  #at(name: string, node: string): Outcomes {
+    let byNode = this.#outcomes.get(name);
+    if (byNode === undefined) this.#outcomes.set(name, (byNode = new Map()));
+    let outcomes = byNode.get(node);
+    if (outcomes === undefined)
+      byNode.set(
+        node,
+        (outcomes = { lastSuccess: -Infinity, lastFailure: -Infinity, failedAt: -Infinity, failures: 0 }),
+      );
+    return outcomes;
+  }
+}

@@ -1,0 +1,131 @@
+import { expect, test } from 'vitest';
+import { noAnswerIn } from '../record/error-kinds.ts';
+import { Explanations, groupsOf } from './explanations.ts';
+import { judgeErrors } from './judge-errors.ts';
+import { overloadIn, starvationFindings } from './overload.ts';
+import {
+  historyOfSmallRun,
+  several,
+  type SmallAnnotation,
+  type SmallOperation,
+  type SmallRun,
+} from './testing/small-run.ts';
+
+interface Given extends SmallRun {
+  readonly end?: { unexpectedErrors?: string[]; violatingErrors?: string[] };
+  readonly requires?: ConstructorParameters<typeof Explanations>[1];
+}
+
+/** Judges a run of 60 s whose first write succeeds at once. Returns the numbers of unexplained and violating errors. */
+function judged({ operations = [], annotations = [], faults = [], end = {}, requires }: Given): string {
+  const run = historyOfSmallRun({
+    operations: [{ at: 0 }, ...operations],
+    annotations: [[0, 'phase', 'main'], ...annotations, [60, 'phase', 'end', { details: end }]],
+    faults,
+  });
+  const explanations = new Explanations(run.annotations, requires);
+  const found = judgeErrors(run.history, run.annotations, explanations, { deadlineMs: 3000 });
+  return `${found.unexplained.length} ${found.violations.length}`;
+}
+
+const error = (at: number, text = 'oops', more: Partial<SmallOperation> = {}): SmallOperation[] => [
+  { at, outcome: 'info', error: text, ...more },
+];
+const refusal = (text: string): SmallOperation[] => error(20, text, { outcome: 'fail' });
+const timeouts = (count: number, at: number) =>
+  several(count, { at, outcome: 'info', error: noAnswerIn(3000) });
+const busy = (since: number, until: number, slowdown?: number): SmallAnnotation => [
+  59,
+  'busy',
+  '',
+  { details: { since: since * 1e9, until: until * 1e9, ...(slowdown && { slowdown }) } },
+];
+const KILL = { from: 5, to: 15 };
+const POWER_FAILURE = { ...KILL, details: { needs: ['disk', 'kill'], leaves: 'dead' as const } };
+const DAMAGE = { from: 1, to: 2, details: { outsideFaultModel: true } };
+const FORBIDDEN = { operations: error(20), end: { violatingErrors: ['oops'] } };
+
+test.each<readonly [string, Given, string]>([
+  ['an error without a fault', { operations: error(20) }, '1 0'],
+  [
+    'an error at another node after a fault',
+    { operations: error(20, 'oops', { node: 'n2' }), faults: [KILL] },
+    '0 0',
+  ],
+  ['an error before a fault', { operations: error(4), faults: [KILL] }, '1 0'],
+  ['an error long after a fault', { operations: error(26), faults: [KILL] }, '1 0'],
+  [
+    'the same with slow elections',
+    { operations: error(26), faults: [KILL], requires: { electionSeconds: 10 } },
+    '0 0',
+  ],
+  [
+    'an error while a node starts',
+    { operations: [...error(3, 'oops', { node: 'n2' }), { at: 4, node: 'n2' }] },
+    '0 0',
+  ],
+  ['an error at a node that never works', { operations: error(3, 'oops', { node: 'n2' }) }, '1 0'],
+  ['a refusal', { operations: refusal('conflict') }, '0 0'],
+  [
+    'a failure that is no refusal',
+    { operations: refusal('oops'), end: { unexpectedErrors: ['oops'] } },
+    '1 0',
+  ],
+  ['a refusal that speaks of damage', { operations: refusal('the index is corrupt'), faults: [KILL] }, '1 0'],
+  [
+    'an expected error',
+    { operations: error(20), requires: { expectedErrors: [{ source: 'OOPS', flags: 'gi' }] } },
+    '0 0',
+  ],
+  ['damage after a power failure', { operations: error(20, 'bad checksum'), faults: [POWER_FAILURE] }, '1 0'],
+  [
+    'damage long after a file was damaged',
+    { operations: error(50, 'bad checksum'), faults: [DAMAGE] },
+    '0 0',
+  ],
+  ['a forbidden error after a kill', { ...FORBIDDEN, faults: [KILL] }, '0 1'],
+  ['a forbidden error after a file was damaged', { ...FORBIDDEN, faults: [DAMAGE] }, '0 0'],
+  ['a request that is never answered', { operations: timeouts(1, 20) }, '1 0'],
+  ['a few timeouts at the end', { operations: timeouts(10, 56) }, '0 0'],
+  ['many timeouts at the end', { operations: timeouts(11, 56) }, '11 0'],
+  [
+    'a few timeouts on a busy machine',
+    { operations: timeouts(10, 20), annotations: [busy(0, 50, 4)] },
+    '0 0',
+  ],
+  [
+    'many timeouts on a busy machine',
+    { operations: timeouts(11, 20), annotations: [busy(0, 50, 4)] },
+    '11 0',
+  ],
+  ['another error on a busy machine', { operations: error(20), annotations: [busy(0, 50, 4)] }, '1 0'],
+  ['an error after the machine stood still', { operations: error(20), annotations: [busy(18, 19)] }, '0 0'],
+])('%s', (_, given, expected) => expect(judged(given)).toBe(expected));
+
+test('errors that differ only in numbers and ids are one group', () => {
+  const messages = [
+    'no row 7',
+    'lost 0f3a9c1e-77aa-4bcd',
+    'no row 12',
+    'lost deadbe3f-0c1d-4eee',
+    'no row 3',
+  ];
+  const groups = groupsOf(messages.map((message, i) => ({ what: 'read', message, from: 0, to: i * 1e9 })));
+  expect(groups.map(({ message, count, first }) => [message, count, first])).toEqual([
+    ['no row 7', 3, 0],
+    ['lost 0f3a9c1e-77aa-4bcd', 2, 1],
+  ]);
+});
+
+test.each([
+  ['an overloaded machine', [busy(0, 40, 16)], 17, 1],
+  ['an overloaded machine that keeps up', [busy(0, 40, 16)], 80, 0],
+  ['a machine that is overloaded briefly', [busy(0, 20, 16)], 17, 0],
+  ['a machine that is merely busy', [busy(0, 50, 4)], 17, 0],
+  ['an idle machine', [], 17, 0],
+])('a low rate prevents a pass only if the machine is the reason: %s', (_, periods, rate, findings) => {
+  const { annotations } = historyOfSmallRun({
+    annotations: [[0, 'phase', 'main'], [50, 'phase', 'healing'], ...periods],
+  });
+  expect(starvationFindings(overloadIn(annotations), rate, 300)).toHaveLength(findings);
+});

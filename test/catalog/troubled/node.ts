@@ -1,0 +1,101 @@
+/**
+ * A store whose data is always consistent, but which can have other troubles, such as errors or a worker that gives up.
+ * The first node keeps the data, and the others forward requests to it. See ../troubles.ts.
+ */
+import { NotApplied, type Key, type Protocol } from 'labrys/kit';
+import { jobOperations, type JobTable, type StoredJob } from '../../../workloads/testing/job-workers.ts';
+
+interface Request {
+  readonly f: string;
+  readonly key: Key;
+  readonly input: unknown;
+}
+
+const NAMES = {
+  register: ['read', 'write', 'cas'],
+  jobs: ['add', 'cancel', 'take', 'finish'],
+  queue: ['enqueue', 'dequeue'],
+};
+
+const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
+  ({ options: { trouble } }) =>
+  (host) => {
+    const { id, peers, disk, clock, random } = host;
+    const first = [id, ...peers].toSorted()[0] as string;
+    const starts = disk.list<number>('starts');
+    const wasRestarted = starts.items.length > 0;
+    starts.push(clock.wall());
+    const upMs = (): number => clock.wall() - (starts.items.at(-1) as number);
+    const isUnlucky = trouble === 'rare-damage' && id === first && !wasRestarted && random.below(4) === 0;
+    const isRare = (): boolean => random.below(30) === 0;
+    /** The jobs that were removed only in memory. */
+    const forgotten = new Set<string>();
+    const stored = (): readonly StoredJob[] => disk.get<StoredJob[]>('jobs') ?? [];
+    const table: JobTable = {
+      get now() {
+        return clock.wall();
+      },
+      jobs: () => stored().filter((job) => !forgotten.has(job.id)),
+      put(name, job) {
+        if (job === null && trouble === 'done-not-stored') return void forgotten.add(name);
+        const all = stored().some((old) => old.id === name) ? stored() : [...stored(), { id: name }];
+        disk.set(
+          'jobs',
+          all.flatMap((old) => (old.id === name ? (job ?? []) : old)),
+        );
+      },
+    };
+    const finished = new Set<string>();
+
+    const execute = ({ f, key, input }: Request): unknown => {
+      const value = disk.get(`key ${key}`) ?? null;
+      const elements = (value ?? []) as number[];
+      const put = (next: unknown): void => disk.set(`key ${key}`, next);
+      if (f === 'read') return value;
+      if (f === 'write') return put(input);
+      if (f === 'cas') return value === (input as unknown[])[0] && (put((input as unknown[])[1]), true);
+      if (f === 'enqueue') return put([...elements, input]);
+      if (f === 'dequeue') return (put(elements.slice(1)), elements[0] ?? null);
+      if (f === 'finish' && trouble === 'runs-twice') {
+        const [{ id: job }] = input as [StoredJob];
+        if (!finished.has(job)) return void finished.add(job);
+      }
+      return jobOperations[f as keyof typeof jobOperations](table, key, input as never);
+    };
+    const commit = async (request: Request): Promise<unknown> => {
+      const output = execute(request);
+      await disk.sync();
+      return output;
+    };
+
+    const serve = async (request: Request): Promise<unknown> => {
+      const { f } = request;
+      const isRecovering = wasRestarted && upMs() < 1500;
+      if (trouble === 'read-errors' && f === 'read' && isRare())
+        throw new Error(`error ${random.below(1000)}`);
+      if (trouble === 'write-errors' && f === 'write' && isRare()) throw new Error('internal error');
+      if (trouble === 'declared-errors' && isRare()) throw new Error('too many requests');
+      if (trouble === 'conflicts' && isRare()) throw new NotApplied('the transaction conflicted');
+      if (trouble === 'drops-requests' && isRare()) await new Promise(() => {});
+      if (trouble === 'slow-start' && !wasRestarted && upMs() < 2000)
+        throw new Error('there is no leader yet');
+      if (trouble === 'slow-recovery' && isRecovering) throw new Error('the log is being replayed');
+      if (trouble === 'bad-checksums' && isRecovering) throw new Error('checksum mismatch');
+      if (trouble === 'forbidden-error' && isRecovering) throw new Error('assertion failed');
+      if (trouble === 'cas-stays-dead' && wasRestarted && f === 'cas') throw new NotApplied('unavailable');
+      if (trouble === 'node-stays-dead' && wasRestarted && id === 'n3') throw new NotApplied('unavailable');
+      if (isUnlucky && f === 'read') throw new Error('checksum mismatch');
+      const isIdle = wasRestarted && id === 'n3' && trouble?.endsWith('-gives-up');
+      if (f === 'take' && (isIdle || (trouble === 'standby' && id !== (wasRestarted ? 'n3' : 'n2'))))
+        return [];
+      if (f === 'dequeue' && isIdle) return null;
+      return await (id === first ? commit(request) : host.call(first, 'forward', request));
+    };
+
+    const methods = Object.entries(NAMES).flatMap(([workload, names]) =>
+      names.map((f) => [`${workload}.${f}`, (input: unknown, key: Key) => serve({ f, key, input })]),
+    );
+    return { start: () => disk.sync(), peer: { forward: commit }, client: Object.fromEntries(methods) };
+  };
+
+export default protocol;

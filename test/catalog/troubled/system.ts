@@ -1,0 +1,48 @@
+/** The troubled store as a system for `labrys test`. docs/reference/catalog.md explains the option `trouble`. */
+import { Violation, type Call, type ClientBinding } from 'labrys';
+import { kitClient, kitSystem } from 'labrys/kit/system';
+import jobs from 'labrys/workloads/jobs';
+import queue from 'labrys/workloads/queue';
+import register from 'labrys/workloads/register';
+import { withWorkers } from '../../../workloads/testing/job-workers.ts';
+import protocol from './node.ts';
+
+/** Extends a client so that it treats a failed assertion in the store as a violation. */
+const strict = (binding: ClientBinding, names: readonly string[]): ClientBinding => ({
+  ...binding,
+  async open(connection) {
+    const client = await binding.open(connection);
+    const ask = async (f: string, call: Call): Promise<unknown> =>
+      await client[f]?.(call).catch((error: Error) => {
+        throw error.message.includes('assertion failed') ? new Violation(error.message) : error;
+      });
+    return Object.fromEntries(names.map((f) => [f, (call: Call) => ask(f, call)]));
+  },
+});
+
+/** Records the attempts of each client's worker under the name of the client's node. */
+const onNodes = (binding: ClientBinding): ClientBinding => ({
+  ...binding,
+  open: ({ requestAs, ...connection }) =>
+    binding.open({
+      ...connection,
+      ...(requestAs && { requestAs: (_: string, url: string) => requestAs(connection.node.name, url) }),
+    }),
+});
+
+export default kitSystem({
+  name: 'troubled-store',
+  about: 'one store behind two proxies, whose data is consistent but which has other troubles on request',
+  module: new URL('./node.ts', import.meta.url),
+  protocol,
+  options: { trouble: { about: 'what goes wrong', default: 'none' } },
+  limits: { isolatedWrites: 'any', silence: 'any' },
+  expectedErrors: [/too many requests/],
+  clients: [
+    strict(kitClient(register), ['read', 'write', 'cas']),
+    kitClient(queue),
+    onNodes(
+      withWorkers(strict(kitClient(jobs), ['add', 'cancel', 'take', 'finish']), (node) => node !== 'n1'),
+    ),
+  ],
+});

@@ -1,0 +1,124 @@
+/** The rows of the catalog for errors, recovery, jobs and whole swarms. troubles.slow.test.ts runs them. */
+import type { GivenOptions } from '../../harness/plan/test-options.ts';
+import { QUEUE_PROMISES } from '../../workloads/testing/job-workers.ts';
+
+export interface Trouble {
+  /** The value of the troubled store's option `trouble`. */
+  readonly name: string;
+  readonly about: string;
+  readonly options: GivenOptions;
+  readonly verdict: 'pass' | 'undecided' | 'violation';
+  /** What the verdict's sentence must say. */
+  readonly says?: RegExp;
+}
+
+const CALM = { workload: 'register' } as const;
+const RESTARTS = { ...CALM, nemesis: 'kill:all', nemesisInterval: '3s', quorum: 'always' } as const;
+const QUEUE = { ...RESTARTS, workload: 'queue', with: { promise: 'total' } } as const;
+const { lease, backoff, within } = QUEUE_PROMISES;
+const JOBS = { ...RESTARTS, workload: 'jobs', rate: 20, with: { lease, backoff, within } } as const;
+const LATE_FAULT = { time: '12s', nemesisInterval: '6s' } as const;
+const SWARM = { ...CALM, nemesis: 'swarm', time: '90s', rate: 10 } as const;
+const UNEXPLAINED = /no fault explains/;
+
+const passes = (name: string, options: GivenOptions, about: string): Trouble => ({
+  name,
+  about,
+  options,
+  verdict: 'pass',
+});
+const doubts = (name: string, options: GivenOptions, says: RegExp, about: string): Trouble => ({
+  ...passes(name, options, about),
+  verdict: 'undecided',
+  says,
+});
+
+export const TROUBLES: readonly Trouble[] = [
+  doubts(
+    'read-errors',
+    CALM,
+    UNEXPLAINED,
+    'One read in thirty ends with an error, although there is no fault.',
+  ),
+  doubts(
+    'write-errors',
+    CALM,
+    UNEXPLAINED,
+    'One write in thirty ends with an error, although there is no fault.',
+  ),
+  doubts('drops-requests', { ...CALM, time: '12s' }, /no answer/, 'One request in thirty is never answered.'),
+  doubts(
+    'bad-checksums',
+    RESTARTS,
+    /checksum mismatch/,
+    'Requests report a wrong checksum for 1.5 s after a restart.',
+  ),
+  {
+    name: 'forbidden-error',
+    about: 'After a restart, the store returns an error that its client throws as a `Violation`.',
+    options: RESTARTS,
+    verdict: 'violation',
+    says: /must never occur.*assertion failed/,
+  },
+  passes('conflicts', CALM, 'One request in thirty is refused, and the client throws `NotApplied`.'),
+  passes(
+    'declared-errors',
+    CALM,
+    'One request in thirty ends with an error that is listed in `expectedErrors`.',
+  ),
+  passes('slow-start', CALM, 'All requests fail during the first two seconds of the cluster.'),
+  passes('slow-recovery', RESTARTS, 'All requests fail for 1.5 s after a restart.'),
+  doubts(
+    'cas-stays-dead',
+    RESTARTS,
+    /cas did not succeed/,
+    'After a restart, one kind of operation is refused for good.',
+  ),
+  doubts(
+    'node-stays-dead',
+    RESTARTS,
+    /did not succeed at n3/,
+    'After a restart, one node refuses everything for good.',
+  ),
+  doubts(
+    'consumer-gives-up',
+    QUEUE,
+    /dequeue did not succeed at n3/,
+    'After a restart, one node’s consumers always find the queue empty.',
+  ),
+  passes('none', QUEUE, 'A correct queue is restarted.'),
+  doubts(
+    'worker-gives-up',
+    JOBS,
+    /n3 started its last job/,
+    'After a restart, one of two workers takes no more jobs.',
+  ),
+  doubts(
+    'runs-twice',
+    { ...JOBS, ...LATE_FAULT, nemesis: 'pause' },
+    /No fault explains/,
+    'Every job runs twice, also long before the first pause.',
+  ),
+  doubts(
+    'done-not-stored',
+    { ...JOBS, ...LATE_FAULT },
+    /No fault explains/,
+    'A restart repeats jobs that had finished long before.',
+  ),
+  passes('none', JOBS, 'A correct job queue is restarted, and repeats the jobs that were running.'),
+  passes('standby', JOBS, 'Only one worker is active, and another one takes over after a restart.'),
+  doubts('rare-damage', SWARM, /checksum mismatch/, 'In one test of a swarm, reads report a wrong checksum.'),
+  passes('slow-recovery', SWARM, 'In a swarm, all requests fail for 1.5 s after each restart.'),
+];
+
+const REQUIRED = { pass: 'must pass', undecided: 'must be undecided', violation: 'must report a violation' };
+
+/** Returns the section of docs/reference/catalog.md that lists the rows. */
+export const troublesSection = (): string => `## Errors, recovery, jobs and swarms
+
+The data of the [troubled store](../../test/catalog/troubled/node.ts) is consistent, but other things go wrong. Each row is a value of its option \`trouble\`, and is run once in the simulation.
+The rows that must pass show correct but unusual behavior. See [what needs an explanation](verdicts.md#errors).
+
+| trouble | workload | what happens | the test |
+|---|---|---|---|
+${TROUBLES.map(({ name, options, about, verdict }) => `| \`${name}\` | ${options.workload} | ${about} | ${REQUIRED[verdict]} |`).join('\n')}`;
