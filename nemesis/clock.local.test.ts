@@ -25,3 +25,24 @@ test.skipIf(!unlessInside.here)(
     }
   },
 );
+
+test.skipIf(!unlessInside.here)(
+  `the monotonic clock of a program that waits for a deadline on it is not skewed${unlessInside.reason}`,
+  async () => {
+    // Atomics.wait uses a condition variable, which passes its deadline to the kernel.
+    const script = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 600_000)';
+    await using testbed = await testbedOn(localRuntime(), { command: [process.execPath, '--eval', script] });
+    for (const node of testbed.cluster.nodes)
+      await expect.poll(() => node.clock?.whyNotSkewed?.('monotonic')).toBeDefined();
+    const { context } = faultContexts(testbed);
+
+    const named = await clock.inject({ ...context(1), isVariantNamed: true }, 'monotonic-ahead');
+    expect(named.evidence).toEqual({
+      outcome: 'skipped',
+      reason: expect.stringMatching(/passes deadlines.*such as clock:ahead$/),
+    });
+    const drawn = await clock.inject(context(1), 'monotonic-ahead');
+    expect(drawn.what).toContain('wall clock jumps');
+    await drawn.heal();
+  },
+);

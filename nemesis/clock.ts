@@ -8,7 +8,13 @@ import {
   type Skew,
   type Node,
 } from '../harness/runtime.ts';
-import { CLOSE_MS, evidenceOfSkew, evidenceOfTruth, readClocks } from './shared/clock-evidence.ts';
+import {
+  CLOSE_MS,
+  evidenceOfSkew,
+  evidenceOfTruth,
+  readClocks,
+  whyNotSkewed,
+} from './shared/clock-evidence.ts';
 import { indeterminate, namesIn, probed } from './shared/evidence.ts';
 import { forEachNode } from './shared/for-each-node.ts';
 import { nothing, once } from './shared/heal.ts';
@@ -27,6 +33,9 @@ type Variant = (typeof variants)[number];
  * The wall clock may jump forward or backward, as it does when an operator or a time server sets it. The monotonic
  * clock may run fast or slow, or jump ahead as it would after a suspension, but it never runs backward. If the fault
  * targets the leader or a role, as in `clock:@worker`, that node's wall clock jumps forward or backward.
+ *
+ * The monotonic clock cannot be skewed in some programs, such as the JVM (see {@link NodeClock.whyNotSkewed}). The fault
+ * then skews the wall clock instead, or is skipped if the user named the variant.
  */
 const clock: Fault = {
   name: 'clock',
@@ -55,6 +64,11 @@ const clock: Fault = {
         taken.length > 0 ? `the ${clock} clock of ${taken.join(' ')} is already skewed` : targets.none,
       );
     const { nodes } = targets;
+    const reason = await whyNotSkewed(nodes, clock);
+    if (reason !== undefined)
+      return context.isVariantNamed
+        ? nothing(`${reason}. Use a variant that skews the wall clock, such as clock:${ofWallClock(kind)}`)
+        : await this.inject(context, ofWallClock(kind));
     hold(nodes, clock);
     const names = nodes.map(({ name }) => name);
     const before = await readClocks(nodes).catch(() => []);
@@ -72,6 +86,9 @@ const clock: Fault = {
 };
 
 export default clock;
+
+/** Returns the variant that does to the wall clock what the given variant does to the monotonic clock. */
+const ofWallClock = (variant: Variant): string => variant.replace('monotonic-', '');
 
 /**
  * The clocks that are currently skewed by a fault. A second fault must not skew the same clocks, because it could not

@@ -84,6 +84,8 @@ const outage: Fault = {
 export interface NemesisRequest {
   readonly plan: Plan;
   readonly faults: readonly Fault[];
+  /** See {@link DriveRequest.namedVariants}. */
+  readonly namedVariants?: readonly string[];
   readonly cluster: Cluster;
   readonly system: Pick<System, 'serves'>;
   readonly time: Time;
@@ -663,6 +665,7 @@ export class Nemesis {
       shape: this.#shape,
       random,
       turn: this.#turnOf(scheduled),
+      isVariantNamed: this.#request.namedVariants?.includes(scheduled.variant),
       time,
       signal,
       quorum,

@@ -22,6 +22,8 @@ export interface DriveRequest {
   readonly workload: Workload<Operations, Record<string, unknown>>;
   /** The definitions of the available faults, which must include every fault in the plan. */
   readonly faults: readonly Fault[];
+  /** The variants that `--nemesis` specifies, such as `strobe` for `clock:strobe`. */
+  readonly namedVariants?: readonly string[];
   /** The cluster to test. All of its nodes must be running, and the caller is responsible for disposing of it. */
   readonly cluster: Cluster;
   readonly time: Time;

@@ -9,6 +9,7 @@ import { ClientError, LabrysError, NodeError } from '../errors.ts';
 import { needFailingDisks } from '../fault.ts';
 import { VIOLATION_ENTRY } from '../record/run-log.ts';
 import type { CutShort } from '../judge/statistics.ts';
+import { parseNemesis } from '../plan/parse.ts';
 import { openEnvironment, type OpenTest } from '../plan/prepare.ts';
 import type { Log } from '../record/run-log.ts';
 import type { Recorder } from '../record/recorder.ts';
@@ -213,7 +214,7 @@ function provision(prepared: OpenTest, folder: string, log: Log, signal: AbortSi
 }
 
 function driveCluster(
-  { plan, system, settings, workload, faults, runtime, environment }: OpenTest,
+  { plan, options, system, settings, workload, faults, runtime, environment }: OpenTest,
   cluster: Cluster,
   { recorder, messageLog, journal, clientLog }: Recording,
   control: Pick<DriveRequest, 'log' | 'signal' | 'onReady' | 'onProgress' | 'beforeLoad'>,
@@ -224,6 +225,7 @@ function driveCluster(
     settings,
     workload,
     faults: [...faults.values()],
+    namedVariants: parseNemesis(options.nemesis ?? 'none').flatMap(({ variant }) => variant ?? []),
     cluster,
     time: environment.time,
     traits: runtime.traits,

@@ -192,3 +192,10 @@ function said({ process, offsetMs, rate }: Measured, clock: ClockName, offset: b
 const isRate = ({ rate }: Measured, wanted: number): boolean =>
   Math.abs(rate - wanted) <= CLOSE_RATE * Math.max(1, wanted);
 const signed = (ms: number): string => `${ms < 0 ? '−' : '+'}${Math.abs(ms).toFixed(1)} ms`;
+
+/** Returns the reason why a clock must not be skewed on one of the nodes. See {@link NodeClock.whyNotSkewed}. */
+export async function whyNotSkewed(nodes: readonly Node[], clock: ClockName): Promise<string | undefined> {
+  const reasons = await Promise.all(nodes.map(async (node) => await node.clock?.whyNotSkewed?.(clock)));
+  const at = reasons.findIndex((reason) => reason !== undefined);
+  return at < 0 ? undefined : `on ${nodes[at]?.name}, ${reasons[at]}`;
+}

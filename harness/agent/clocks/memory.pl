@@ -13,14 +13,19 @@
 #     restore-at-exit HANDLE (ADDRESS HEX)...
 #                                 Write this code to the process if the agent exits before HANDLE is closed.
 #
+# Since Linux 7.1, only a process's debugger may write to its code by default. On such a kernel, `write-memory` attaches
+# to the process with ptrace for the duration of the write.
+#
 # The error "gone" means that the process has exited. A halted process is resumed automatically after two seconds, or
 # when the agent exits.
 package Memory;
 use strict;
 use warnings;
 use Errno;
+use POSIX ();
 
-use constant { HALT_TIMEOUT_S => 1, MAX_HALT_S => 2 };
+use constant { HALT_TIMEOUT_S => 1, MAX_HALT_S => 2, SEIZE => 0x4206 };
+my $PTRACE = (POSIX::uname())[4] eq 'x86_64' ? 101 : 117;
 
 my %opened;    # Maps a handle to { pid, memory, code: { address -> bytes to write at exit } }.
 my %halted;    # The set of halted processes, keyed by process ID.
@@ -43,7 +48,7 @@ sub restore_code {
 
 sub open_memory {
     my ($pid) = @_;
-    open(my $memory, '+<:raw', "/proc/$pid/mem") or fail();
+    open(my $memory, '+<:raw', "/proc/$pid/mem") or $!{EACCES} || $!{EPERM} ? cannot_attach($pid) : fail();
     $opened{ ++$handles } = { pid => $pid, memory => $memory };
     return $handles;
 }
@@ -66,12 +71,75 @@ sub read_memory {
 
 sub write_memory {
     my ($process, $at, $hex) = lookup(@_);
-    my $bytes = pack('H*', $hex);
-    sysseek($process->{memory}, $at, 0);
-    my $written = syswrite($process->{memory}, $bytes) // fail();
-    gone() if $written != length $bytes;
+    write_code($process->{pid}, $process->{memory}, $at, pack('H*', $hex));
     return;
 }
+
+# Writes to the memory of a process, even if that memory is read-only. `memory` is the open file /proc/PID/mem.
+sub write_code {
+    my ($pid, $memory, $at, $bytes) = @_;
+    my $write = sub {
+        sysseek($memory, $at, 0);
+        my $written = syswrite($memory, $bytes) // ($!{EIO} ? return 0 : fail());
+        gone() if $written != length $bytes;
+        return 1;
+    };
+    return if $write->() || as_debugger($pid, $write);
+    die "the kernel does not let even a debugger write to a program’s code, because proc_mem.force_override is `never`. "
+        . "An administrator can allow it with the boot parameter proc_mem.force_override=ptrace\n";
+}
+
+# Calls `act` in a child process that is attached to a thread as its debugger, and returns the result. Attaching does
+# not interrupt the thread. The kernel detaches the child when it exits, and a stopped thread then remains stopped.
+sub as_debugger {
+    my ($thread, $act) = @_;
+    my $was_stopped = state("/proc/$thread") eq 'T';
+    pipe(my $output, my $input) or die "pipe: $!\n";
+    my $child = fork() // die "fork: $!\n";
+    if ($child == 0) {
+        $SIG{ALRM} = 'DEFAULT';
+        alarm MAX_HALT_S;
+        my $result = eval {
+            trace(SEIZE, $thread) or $!{ESRCH} ? gone() : cannot_attach($thread);
+            $act->();
+        };
+        syswrite($input, $result // "!$@");
+        POSIX::_exit(0);
+    }
+    close $input;
+    waitpid($child, 0);
+    sysread($output, my $result, 1000);
+    # A stopped thread wakes up in the kernel for a moment when its debugger exits. Wait until it has stopped again, or
+    # `halt` would mistake a paused node for a running one, and resume it.
+    my $end = main::now() + HALT_TIMEOUT_S;
+    select(undef, undef, undef, 0.0001) while $was_stopped && state("/proc/$thread") =~ /[Rt]/ && main::now() < $end;
+    die "the process did not respond to its debugger\n" if ($result // '') eq '';
+    die substr($result, 1) if $result =~ /^!/;
+    return $result;
+}
+
+# Calls ptrace(2), and returns whether it succeeded. The optional third argument is a buffer for the registers.
+sub trace { syscall($PTRACE, $_[0], $_[1] + 0, 0, @_ > 2 ? $_[2] : 0) != -1 }
+
+# Explains why the kernel has just refused to let the agent act as the debugger of a thread.
+sub cannot_attach {
+    my ($thread, $error) = ($_[0], "$!");
+    my $status = content("/proc/$thread/status");
+    gone() if $status !~ /^State:\s+[^ZX\s]/m;
+    my ($scope) = content('/proc/sys/kernel/yama/ptrace_scope') =~ /(\d)/;
+    die "an administrator has forbidden all debuggers (kernel.yama.ptrace_scope is 3), which only a reboot can undo\n"
+        if ($scope // 0) == 3;
+    die "process $1 is already tracing it, and a process can have only one debugger. Run the node without a debugger or strace\n"
+        if $status =~ /^TracerPid:\s+([1-9]\d*)/m;
+    die "attaching to it as a debugger needs the capability CAP_SYS_PTRACE, because kernel.yama.ptrace_scope is $scope ($error)\n"
+        if $scope && !can_trace_any();
+    die "attaching to it as a debugger is not allowed ($error). Check for a seccomp, AppArmor or SELinux policy that forbids ptrace\n";
+}
+
+# Returns whether this process has CAP_SYS_PTRACE, which is capability number 19.
+sub can_trace_any { content('/proc/self/status') =~ /^CapEff:\s+\w*(\w{8})$/m && hex($1) & 1 << 19 }
+
+sub content { open(my $file, '<', $_[0]) or return ''; local $/; return <$file> // '' }
 
 sub halt {
     my ($process, @spans) = lookup(@_);
@@ -129,7 +197,7 @@ sub threads {
 
 # Returns a thread's state letter from its stat file. The program name in that file is in parentheses and may contain
 # any character, so the pattern looks for the last closing parenthesis.
-sub state { open(my $stat, '<', "$_[0]/stat") or return ''; local $/; return (<$stat> // '') =~ /.*\) (\w)/s ? $1 : '' }
+sub state { content("$_[0]/stat") =~ /.*\) (\w)/s ? $1 : '' }
 
 # Returns [stack pointer, instruction pointer] for a thread, or an empty list if the thread is still running.
 sub position {
@@ -162,7 +230,6 @@ sub gone { die "gone\n" }
 
 sub fail {
     gone() if $!{ENOENT} || $!{ESRCH};
-    die "the kernel forbids writing to code through /proc/PID/mem (proc_mem.force_override)\n" if $!{EIO};
     die "$!\n";
 }
 

@@ -36,6 +36,9 @@ export class CannotSkew extends Error {
   override readonly name = 'Refused';
 }
 
+/** Returns the reason for a refusal without the request that precedes it, which may contain a page of machine code. */
+const reasonOf = ({ message }: AgentRefusal): string => message.replace(/^.*?: /, '');
+
 /** Opens the memory of a process on the agent's machine, using the commands in `memory.pl`. */
 export async function openMemory(agent: Agent, pid: number, survive = false): Promise<ProcessMemory> {
   const request = async (command: string, ...parameters: readonly (string | number)[]): Promise<string[]> => {
@@ -43,7 +46,7 @@ export async function openMemory(agent: Agent, pid: number, survive = false): Pr
       return await agent.request(command, ...parameters);
     } catch (cause) {
       if (!(cause instanceof AgentRefusal)) throw cause;
-      throw cause.isProcessGone ? new ProcessGone(pid) : new CannotSkew(cause.message);
+      throw cause.isProcessGone ? new ProcessGone(pid) : new CannotSkew(reasonOf(cause));
     }
   };
   const [handle = ''] = await request('open-memory', pid);

@@ -1,20 +1,26 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { ClockName, ClockReading, NodeClock, Skew } from '../../runtime.ts';
 import type { Agent } from '../agent.ts';
 import { openMemory, ProcessGone } from './memory.ts';
 import { readClocks } from './read-clocks.ts';
 import { SkewedProcess } from './skewed-process.ts';
-import { nextSegment, stepsBack, isCorrect, type Segment, correctSegment } from './segments.ts';
+import { clockAt, nextSegment, stepsBack, isCorrect, type Segment, correctSegment } from './segments.ts';
 
 /**
  * How often to check a node for new processes. The checks are frequent just after the node starts, and slower later.
  */
 const afterStart = { everyMs: 3, times: 60 };
 const laterEveryMs = 100;
+/** How often to look at a node's threads before concluding that none of them waits for a monotonic deadline. */
+const deadlineSearch = { everyMs: 10, times: 10 };
 
 /**
  * Skews the clocks of a node by skewing the clocks of all its processes. A forked process inherits its parent's skew
  * immediately. After an execve or a restart of the node, however, the new program sees the correct time for a few
  * milliseconds, until this class discovers it.
+ *
+ * The kernel compares the deadlines that a process passes to it with the correct time. While a clock is ahead, this
+ * class therefore ends the waits whose deadlines have passed on that clock. See `deadlines.pl`.
  */
 export class ProcessClocks implements NodeClock {
   readonly #agent: Agent;
@@ -25,6 +31,8 @@ export class ProcessClocks implements NodeClock {
   readonly #segments: Record<ClockName, Segment> = { wall: correctSegment, monotonic: correctSegment };
   #queue: Promise<unknown> = Promise.resolve();
   #timer: NodeJS.Timeout | undefined;
+  /** The name of a program of this node that has been seen waiting for a deadline on the monotonic clock. */
+  #monotonicWaiter: string | undefined;
 
   /**
    * @param list Returns the IDs of the node's processes on the agent's machine.
@@ -45,12 +53,26 @@ export class ProcessClocks implements NodeClock {
 
   set(clock: ClockName, skew: Skew): Promise<void> {
     return this.exclusively(async () => {
-      const failures = await this.#skewNewProcesses();
-      failures.push(...(await this.#change(clock, skew)));
-      if (this.#isCorrect) failures.push(...(await this.#restore()));
-      else this.#watchForNewProcesses(1);
+      const unreached = await this.#skewNewProcesses();
+      const failures = await this.#change(clock, skew);
+      // A process whose clocks could not be skewed does not keep the node's clocks from being corrected.
+      failures.push(...(this.#isCorrect ? await this.#restore() : unreached));
+      if (!this.#isCorrect) this.#watchForNewProcesses(1);
       if (failures.length > 0) throw new Error(failures.join('; '));
     });
+  }
+
+  async whyNotSkewed(clock: ClockName): Promise<string | undefined> {
+    // A wait for a time of day ends early or late whenever the wall clock is set, so programs must tolerate that.
+    if (clock === 'wall') return undefined;
+    for (let look = 0; look < deadlineSearch.times && this.#monotonicWaiter === undefined; look++) {
+      if (look > 0) await sleep(deadlineSearch.everyMs);
+      [this.#monotonicWaiter] = await this.#agent.request('find-monotonic-deadline', ...(await this.#list()));
+    }
+    return (
+      this.#monotonicWaiter &&
+      `${this.#monotonicWaiter} passes deadlines on the monotonic clock to the kernel, whose own clock cannot be skewed, so its timed waits would have the wrong length`
+    );
   }
 
   async read(): Promise<readonly ClockReading[]> {
@@ -135,11 +157,24 @@ export class ProcessClocks implements NodeClock {
       await this.exclusively(async () => {
         for (const message of await this.#skewNewProcesses())
           this.#log({ message: 'could not skew the clock', reason: message });
+        await this.#endOverdueWaits();
       }).catch((error: unknown) => this.#log({ message: 'could not skew the clock', reason: String(error) }));
       if (!this.#isCorrect && this.#timer !== undefined) this.#watchForNewProcesses(quickRounds - 1);
     };
     this.#timer = setTimeout(() => void check(), quickRounds > 0 ? afterStart.everyMs : laterEveryMs);
     this.#timer.unref();
+  }
+
+  async #endOverdueWaits(): Promise<void> {
+    const times = await this.#agent.request('times');
+    const offsets = (['wall', 'monotonic'] as const).map((clock, i) => {
+      const now = BigInt(times[i] ?? 0);
+      return clockAt(this.#segments[clock], now) - now;
+    });
+    if (offsets.every((offset) => offset <= 0n)) return;
+    const pids = this.#skewed.keys();
+    const [waiter] = await this.#agent.request('end-overdue-waits', ...offsets.map(String), ...pids);
+    this.#monotonicWaiter ??= waiter;
   }
 
   /** Skews the clocks of the processes that are not yet skewed. Returns one error message for each failure. */

@@ -59,7 +59,7 @@ sub run_vdso {
         $clock->{at} = $at;
     }
     open(my $memory, '+<:raw', '/proc/self/mem') or die "$!\n";
-    sysseek($memory, $from, 0) && (syswrite($memory, $code) // 0) == length $code or die "cannot write the probe’s own vDSO: $!\n";
+    Memory::write_code($$, $memory, $from, $code);    # See memory.pl.
     require DynaLoader;
     return map { measure_offset($_) } @clocks;
 }

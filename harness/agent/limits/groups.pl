@@ -3,6 +3,7 @@
 #
 #     move-to-group NAME PID...   Move the processes into the control group NAME, creating it if necessary. When the
 #                                 agent exits, it removes the group once the processes have terminated.
+#                                 -> ok PID..., all processes in the group except for the agent's own helpers
 #     limit-cpu PID SHARE         Limit PID's control group to a fraction of one CPU core. 0 means no limit.
 #     measure-cpu PID MS          Run a busy loop in PID's control group for MS milliseconds. Report the fraction of a
 #                                 core that the loop received, and in how many scheduling periods the group was
@@ -13,7 +14,8 @@
 #                                 most MS milliseconds. -> ok killed|alive [COUNT], where COUNT is the group's number
 #                                 of OOM kills, if the group still exists
 #
-# The processes of a container already belong to a control group, which is removed together with the container.
+# The commands refuse to act on a control group that this agent did not create. Any other group may contain other
+# processes, which the agent cannot even see if they are in another PID namespace.
 package Groups;
 use strict;
 use warnings;
@@ -26,15 +28,18 @@ use constant DETACH => 2;
 my ($MOUNT, $UNMOUNT, $MEMFD_CREATE) = (POSIX::uname())[4] eq 'x86_64' ? (165, 166, 319) : (40, 39, 279);
 my %mounts;             # Maps controllers to [mount point, handle that keeps our own mount alive].
 my %created;            # The paths of the control groups that this agent created.
+my %helpers;            # The IDs of the agent's child processes that are running in those groups.
 
 sub move_to_group {
     my ($name, @pids) = @_;
+    # The name may contain a process ID, which is unique only together with its namespace.
+    $name .= '-' . (stat '/proc/self/ns/pid')[1];
     my %groups = map { create_group($name, $_) => 1 } qw(cpu memory);
     for my $group (keys %groups) {
         my $moved = grep { eval { write_file("$group/cgroup.procs", $_); 1 } || ($!{ESRCH} ? 0 : die $@) } @pids;
         die "gone\n" unless $moved;
     }
-    return;
+    return grep { !$helpers{$_} } map { members($_) } keys %groups;
 }
 
 # Creates a control group for one controller, as close to the root of the hierarchy as permissions allow. For root,
@@ -45,12 +50,14 @@ sub create_group {
     my ($top, $own, $is_v2) = hierarchy($$, $controller);
     my ($parent, $reason) = ($top, '');
     for my $step (split(m{(?=/)}, $own), '') {
-        my $group = "$parent/$name";
+        my $group = "$parent/$name" =~ s{//+}{/}gr;
         my $created = eval {
+            die "the $controller controller is not available in $parent\n"
+                if $is_v2 && read_file("$parent/cgroup.controllers") !~ /\b$controller\b/;
             write_file("$parent/cgroup.subtree_control", "+$controller") if $is_v2;
             # An empty group with outdated limits may be left over from before the node restarted, so replace it.
             rmdir $group;
-            mkdir $group or $!{EEXIST} or die "$group: $!\n";
+            mkdir $group or $!{EEXIST} && $created{$group} or die "$group: $!\n";
         };
         return $created{$group} = $group if $created;
         $reason ||= $@;
@@ -151,10 +158,13 @@ sub cpu_periods {
     return [map { $stat =~ /^$_ (\d+)/m ? $1 : 0 } qw(nr_periods nr_throttled)];
 }
 
-# Returns the path of a process's control group for one controller, and whether the group uses cgroup v2.
+# Returns the path of a process's control group for one controller, and whether the group uses cgroup v2. Fails unless
+# this agent created the group.
 sub group {
     my ($top, $path, $is_v2) = hierarchy(@_);
-    return ($top . $path, $is_v2);
+    my $group = "$top$path" =~ s{//+}{/}gr;
+    $created{$group} or die "its $_[1] control group is $path, which may contain more than the node\n";
+    return ($group, $is_v2);
 }
 
 sub hierarchy {
@@ -211,6 +221,7 @@ sub run_in_group {
         } or syswrite($input, "!$@");
         POSIX::_exit(0);
     }
+    $helpers{$pid} = 1;
     return { pid => $pid, output => $output };
 }
 
@@ -223,6 +234,7 @@ sub when_ended {
         my ($task) = @_;
         $task->{due} = main::now() + 0.01;
         $ended ||= waitpid($child->{pid}, POSIX::WNOHANG()) != 0;
+        delete $helpers{ $child->{pid} } if $ended;
         return if !$ended || $wait_longer && $wait_longer->();
         sysread($child->{output}, my $result, 1000);
         die substr($result, 1) if ($result // '') =~ /^!/;

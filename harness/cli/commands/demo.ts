@@ -40,8 +40,7 @@ const RETRIED_VERDICTS: ReadonlySet<RunVerdict> = new Set(['undecided', 'pass'])
 export async function demo(options: { results?: string; json?: boolean; quiet?: boolean }): Promise<number> {
   const runtime = chooseRuntime();
   await using view = await openProgressView({ quiet: options.quiet === true });
-  if (runtime.reason !== undefined)
-    view.print(`${runtime.reason}\nThe demo will run in the simulation instead.`);
+  if (runtime.reason !== undefined) view.print(`The demo runs in the simulation, because ${runtime.reason}.`);
   const runs: DemoRun[] = [];
   for (const { title, bug, expected } of steps) {
     view.print(`\n${title}`);

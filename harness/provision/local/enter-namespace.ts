@@ -74,33 +74,30 @@ export function requirePerl(): string {
   throw new EnvironmentError('perl: not on PATH', { hint: 'Install it: apt-get install perl-base' });
 }
 
-export function namespacesForbidden(reason: string): EnvironmentError {
-  return new EnvironmentError(`this machine does not allow creating namespaces (${reason})`, {
-    hint: hint(),
-  });
-}
+/** The kernel settings that forbid namespaces, each with the value that forbids them and a value that allows them. */
+const RESTRICTIONS = [
+  ...['user', 'net', 'mnt', 'pid'].map((kind) => [`user.max_${kind}_namespaces`, '0', '10000'] as const),
+  ['kernel.unprivileged_userns_clone', '0', '1'],
+  ['kernel.apparmor_restrict_unprivileged_userns', '1', '0'],
+] as const;
 
-/** Returns a hint about the setting that prevents namespaces from being created on this machine. */
-function hint(): string {
-  const exhausted = ['user', 'net', 'mnt', 'pid']
-    .map((kind) => `user.max_${kind}_namespaces`)
-    .find((limit) => setting(limit) === '0');
-  const forbidding: readonly (readonly [boolean, string])[] = [
-    [exhausted !== undefined, `To allow it, run: sysctl -w ${exhausted}=10000`],
-    [
-      setting('kernel.unprivileged_userns_clone') === '0',
-      'To allow it, run: sysctl -w kernel.unprivileged_userns_clone=1',
-    ],
-    [
-      setting('kernel.apparmor_restrict_unprivileged_userns') === '1',
-      'AppArmor forbids it. To allow it, run: sysctl -w kernel.apparmor_restrict_unprivileged_userns=0',
-    ],
-  ];
-  const fix = forbidding.find(([applies]) => applies)?.[1];
+/**
+ * Returns the error for a machine on which namespaces cannot be created. It names the setting that is responsible, and
+ * the alternatives.
+ *
+ * @param reason The error line of namespace.pl.
+ */
+export function namespacesForbidden(reason: string): EnvironmentError {
+  const [name, value, allowing] = RESTRICTIONS.find(([one, forbidding]) => setting(one) === forbidding) ?? [];
   const options = ['seccomp', 'apparmor', 'systempaths'].map((one) => `--security-opt ${one}=unconfined`);
-  const container = `If this is a container, give it ${options.join(' ')}`;
-  const asRoot = process.getuid?.() === 0 ? '' : 'run as root, or ';
-  return `${fix ?? container}; or ${asRoot}use --runtime docker.`;
+  const cause = name === undefined ? reason.replaceAll('namespace: ', '') : `${name} is ${value}`;
+  const fix =
+    name === undefined
+      ? `If this is a container, its security profile forbids namespaces unless it is started with ${options.join(' ')}`
+      : `An administrator can allow namespaces with: sysctl -w ${name}=${allowing}`;
+  return new EnvironmentError(`this machine does not allow creating namespaces (${cause})`, {
+    hint: `Use --runtime docker, or --runtime sim if the system can be simulated. Neither needs namespaces. ${fix}`,
+  });
 }
 
 function setting(name: string): string | undefined {

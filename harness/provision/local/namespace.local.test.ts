@@ -124,7 +124,7 @@ describe.skipIf(!unlessInside.here)(`namespaces${unlessInside.reason}`, () => {
     const run = started([...limited, process.execPath, inside, '--', 'true']);
     expect(await run.end).toEqual({ code: 3, signal: null });
     expect(run.output()).toContain(
-      'this machine does not allow creating namespaces (namespace: unshare: No space left on device',
+      'this machine does not allow creating namespaces (user.max_net_namespaces is 0)',
     );
     expect(run.output()).toContain('sysctl -w user.max_net_namespaces=10000');
   });

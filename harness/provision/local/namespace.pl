@@ -28,8 +28,7 @@ my %numbers = (
     generic => { unshare => 97, mount => 40, prctl => 167, rt_sigtimedwait => 137, rt_sigprocmask => 135, exit_group => 94 },
 );
 my ($machine) = $Config{archname} =~ /^([^-]*)/;
-my $call = $numbers{ $machine eq 'x86_64' ? 'x86_64' : $machine =~ /^(aarch64|riscv64|loongarch64)$/ ? 'generic' : '' }
-    or give_up("no system call numbers for $machine");
+my $call = $numbers{ $machine eq 'x86_64' ? 'x86_64' : $machine =~ /^(aarch64|riscv64|loongarch64)$/ ? 'generic' : '' };
 
 use constant { NEWNS => 0x20000, NEWUSER => 0x10000000, NEWPID => 0x20000000, NEWNET => 0x40000000 };
 use constant { PRIVATE => 0x44000, NOSUID_NODEV_NOEXEC => 14 };
@@ -39,8 +38,11 @@ use constant { SIGHUP => 1, SIGINT => 2, SIGQUIT => 3, SIGKILL => 9, SIGUSR1 => 
 use constant { SIG_BLOCK => 0, SIG_UNBLOCK => 1, WNOHANG => 1 };
 
 my ($user, @command) = @ARGV;
-my @caller = $user eq 'any' ? splice(@command, 0, 1 + $command[0]) : ();
-shift @caller;
+if ($user eq 'any') {
+    my (undef, @caller) = splice(@command, 0, 1 + $command[0]);
+    $user = working_mode(@caller);
+}
+$call or give_up("no system call numbers for $machine");
 my @forwarded = (SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2);
 my $handled = 0;
 $handled |= 1 << ($_ - 1) for @forwarded, SIGCHLD;
@@ -54,16 +56,33 @@ sigprocmask(SIG_BLOCK, $handled);
 my $first = fork() // give_up("fork: $!");
 $first ? outside($first) : inside();
 
+# Returns the first mode that works, or executes the caller's command if none does. Each mode is tried in a child
+# process, because a process cannot leave half-made namespaces. On Ubuntu 24.04, for example, `unshare` succeeds and
+# only the following steps fail.
+sub working_mode {
+    my @caller = @_;
+    my @reasons;
+    for my $mode ($> == 0 ? ('root', 'user') : 'user') {
+        my $child = open(my $errors, '-|') // give_up("fork: $!");
+        if (!$child) {
+            # Continue with the rest of this script, but without a command.
+            open(STDERR, '>&', \*STDOUT);
+            @command = ();
+            return $mode;
+        }
+        my $reason = do { local $/; <$errors> } // '';
+        return $mode if close $errors;
+        push @reasons, $reason =~ s/\s+\z//r || "namespace: the attempt ended with status $?";
+    }
+    $ENV{LABRYS_NAMESPACE_ERROR} = $reasons[-1];
+    { no warnings; exec { $caller[0] } @caller }
+    give_up("$caller[0]: $!");
+}
+
 # Creates the namespaces. The new PID namespace applies only to the children of this process.
 sub unshare {
     my ($uid, $gid) = ($>, $) + 0);
-    my @reasons;
-    for my $tried ($user ne 'any' ? $user : $uid == 0 ? ('root', 'user') : 'user') {
-        $user = $tried;
-        last if syscall($call->{unshare}, NEWNET | NEWNS | NEWPID | ($user eq 'user' ? NEWUSER : 0)) == 0;
-        push @reasons, "unshare: $!";
-        give_up(join '; ', @reasons) if $user eq 'user' || !@caller;
-    }
+    syscall($call->{unshare}, NEWNET | NEWNS | NEWPID | ($user eq 'user' ? NEWUSER : 0)) == 0 or give_up("unshare: $!");
     if ($user eq 'user') {
         write_file('/proc/self/setgroups', 'deny');
         write_file('/proc/self/uid_map', "0 $uid 1");
@@ -108,8 +127,8 @@ sub inside {
     delete $ENV{LABRYS_DIES_WITH};
     mount('none', '/', 'none', PRIVATE);
     mount('proc', '/proc', 'proc', NOSUID_NODEV_NOEXEC);
+    exit_now(0) unless @command;
     my $main = fork() // give_up("fork: $!");
-    @caller = ();
     if (!$main) {
         sigprocmask(SIG_UNBLOCK, $handled);
         { no warnings; exec { $command[0] } @command }
@@ -182,11 +201,6 @@ sub write_file {
 }
 
 sub give_up {
-    if (@caller) {
-        $ENV{LABRYS_NAMESPACE_ERROR} = "namespace: $_[0]";
-        sigprocmask(SIG_UNBLOCK, $handled) if $handled;
-        { no warnings; exec { $caller[0] } @caller }
-    }
-    print STDERR "namespace: $_[0]\n";
+    syswrite(STDERR, "namespace: $_[0]\n");
     exit_now(125);
 }

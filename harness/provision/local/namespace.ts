@@ -14,5 +14,5 @@ export function namespaceCommand(): readonly [string, ...string[]] {
     if (status === 0) return [...wrapper];
     reasons.push(stderr.trim());
   }
-  throw namespacesForbidden(reasons.join('; '));
+  throw namespacesForbidden([...new Set(reasons)].join('; '));
 }

@@ -61,7 +61,10 @@ export function findQemu(): Qemu {
 /**
  * Finds the kernel for the guest. This is the file specified by `LABRYS_VM_KERNEL`, or by default the newest kernel in
  * /boot, with a preference for kernels built for virtual machines. If the kernel is in `DIR/boot`, its modules must be
- * in `DIR/lib/modules` or `DIR/usr/lib/modules`. Throws an {@link EnvironmentError} if there is no kernel that the
+ * in `DIR/lib/modules` or `DIR/usr/lib/modules`. Newer packages keep the kernel next to its modules instead, as
+ * `DIR/usr/lib/modules/RELEASE/vmlinuz`, which works too.
+ *
+ * Throws an {@link EnvironmentError} if there is no kernel that the
  * current user can read.
  */
 export function findKernel(): Kernel {
@@ -75,10 +78,11 @@ export function findKernel(): Kernel {
       hint: `Install one: ${INSTALL_KERNEL}. Or unpack its package, and set LABRYS_VM_KERNEL=DIR/boot/vmlinuz-RELEASE.`,
     });
   const content = attempt(() => readFileSync(path));
-  const release = basename(path).replace(/^vmlinuz-/, '');
-  const base = [join(dirname(path), '..'), join(dirname(path), '../usr')].find((folder) =>
-    existsSync(join(folder, 'lib/modules', release, 'modules.dep')),
-  );
+  const isWithModules = basename(path) === 'vmlinuz';
+  const release = isWithModules ? basename(dirname(path)) : basename(path).replace(/^vmlinuz-/, '');
+  const base = (isWithModules ? ['../../..'] : ['..', '../usr'])
+    .map((up) => join(dirname(path), up))
+    .find((folder) => existsSync(join(folder, 'lib/modules', release, 'modules.dep')));
   if (content === undefined || base === undefined)
     throw new EnvironmentError(`${path}: ${content ? 'its modules are missing' : 'it cannot be read'}`, {
       hint: 'Unpack a kernel package (apt-get download, dpkg -x PACKAGE DIR, depmod -b DIR RELEASE), and set LABRYS_VM_KERNEL=DIR/boot/vmlinuz-RELEASE.',

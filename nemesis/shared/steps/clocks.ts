@@ -1,5 +1,5 @@
 import { correctClock, type ClockName, type Node, type Skew } from '../../../harness/runtime.ts';
-import { evidenceOfSkew, readClocks } from '../clock-evidence.ts';
+import { evidenceOfSkew, readClocks, whyNotSkewed } from '../clock-evidence.ts';
 import type { Undo } from '../scenario-cluster.ts';
 import { actOn, markAffected, noteStep, type ScenarioState } from './state.ts';
 
@@ -11,6 +11,8 @@ export async function skewClock(
   nodes: readonly Node[],
 ): Promise<Undo> {
   const { context, effects, observations } = state;
+  const reason = await whyNotSkewed(nodes, clock);
+  if (reason !== undefined) throw new Error(`the ${clock} clock cannot be skewed: ${reason}`);
   const undo = async (): Promise<void> => {
     await actOn('correct the clock of', nodes, async (node) => node.clock?.set(clock, correctClock));
     effects.delete(undo);
