@@ -29,9 +29,10 @@ test.skipIf(!unlessInside.here)(
 test.skipIf(!unlessInside.here)(
   `the monotonic clock of a program that waits for a deadline on it is not skewed${unlessInside.reason}`,
   async () => {
-    // Atomics.wait uses a condition variable, which passes its deadline to the kernel.
-    const script = 'Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 600_000)';
-    await using testbed = await testbedOn(localRuntime(), { command: [process.execPath, '--eval', script] });
+    // The script calls clock_nanosleep with a deadline that is ten minutes away on the monotonic clock.
+    const [getTime, sleep] = process.arch === 'x64' ? [228, 230] : [113, 115];
+    const script = `syscall(${getTime}, 1, $t = "x" x 16); syscall(${sleep}, 1, 1, $t = pack("qq", unpack("q", $t) + 600, 0), 0)`;
+    await using testbed = await testbedOn(localRuntime(), { command: ['perl', '-e', script] });
     for (const node of testbed.cluster.nodes)
       await expect.poll(() => node.clock?.whyNotSkewed?.('monotonic')).toBeDefined();
     const { context } = faultContexts(testbed);

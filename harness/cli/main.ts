@@ -1,3 +1,4 @@
+import { isHandledByRun } from '../run/unhandled-errors.ts';
 import { findLaunchers } from '../support/launchers.ts';
 import { redirectConsole } from '../support/output.ts';
 import { reportError } from './failure.ts';
@@ -18,9 +19,9 @@ for (const stream of [process.stdout, process.stderr])
   });
 const argv = process.argv.slice(2);
 // Handle uncaught exceptions here, because Node would exit with code 1, which means a violation.
-process.on('uncaughtException', (error) =>
-  process.exit(reportError(error, { json: argv.includes('--json') })),
-);
+process.on('uncaughtException', (error) => {
+  if (!isHandledByRun(error)) process.exit(reportError(error, { json: argv.includes('--json') }));
+});
 process.exitCode = await run(argv);
 // Exit even if a plug-in or a container engine left a timer or a connection open, but let pending output be written
 // first.

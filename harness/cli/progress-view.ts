@@ -2,11 +2,13 @@ import { styleText } from 'node:util';
 import { escapeControls } from 'knossos-js/results';
 import { createLogUpdate } from 'log-update';
 import { printError } from '../support/output.ts';
+import { currentWait } from '../support/waiting.ts';
 import type { Observer, Progress } from '../run/run-test.ts';
 
 /**
  * Shows the progress of a run on stderr. On a terminal it shows a live view, and otherwise it prints a line every ten
- * seconds. With `--quiet`, nothing is shown.
+ * seconds. While a run is being prepared, it says what Labrys is waiting for (see {@link currentWait}). With `--quiet`,
+ * nothing is shown.
  */
 export interface ProgressView extends Observer, AsyncDisposable {
   /** Prints a line that stays above the live view. */
@@ -25,20 +27,46 @@ export async function openProgressView(options: { readonly quiet: boolean }): Pr
 const print = (line: string): void => printError(`${line}\n`);
 
 const lineSeconds = 10;
+/** How long a log stays silent during a wait. This leaves time for the timer to be late within {@link lineSeconds}. */
+const silentMs = 7000;
+/** How long a wait must last before a terminal shows it. */
+const briefWaitMs = 2000;
+
+/**
+ * Calls `show` twice a second, until the result is disposed. If Labrys has been waiting for at least `leastMs`
+ * milliseconds, the argument describes the wait.
+ */
+function watchWaits(leastMs: number, show: (line: string | undefined) => void): Disposable {
+  const timer = setInterval(() => {
+    const { what, since } = currentWait() ?? { since: Infinity };
+    const ms = performance.now() - since;
+    show(ms < leastMs ? undefined : `waiting for ${what} (${Math.round(ms / 1000)} s so far)`);
+  }, 500).unref();
+  return { [Symbol.dispose]: () => clearInterval(timer) };
+}
 
 function lineView(): ProgressView {
   let next = 0;
+  // Count the silence from the start of the process, which has already spent time on loading.
+  let printedAt = 0;
+  const printNow = (line: string): void => {
+    printedAt = performance.now();
+    print(line);
+  };
+  const waits = watchWaits(0, (line) => {
+    if (line !== undefined && performance.now() - printedAt >= silentMs) printNow(line);
+  });
   return {
-    print,
+    print: printNow,
     update: (now) => {
       // Print a progress line at regular intervals. Also print one if the elapsed time has jumped backward, which
       // happens when the next test of a swarm starts at 0 s.
       if (now.seconds < next && now.seconds >= next - lineSeconds - 1) return;
       next = now.seconds + lineSeconds;
-      print(progressLine(now));
+      printNow(progressLine(now));
     },
     clear: () => {},
-    [Symbol.asyncDispose]: async () => {},
+    [Symbol.asyncDispose]: async () => waits[Symbol.dispose](),
   };
 }
 
@@ -74,13 +102,21 @@ function terminalView(): ProgressView {
   // and hide the live view when they occur.
   process.prependListener('warning', hide).on('warning', show).on('uncaughtExceptionMonitor', hide);
   hooks.defer(() => process.off('warning', hide).off('warning', show).off('uncaughtExceptionMonitor', hide));
+  const clear = (): void => {
+    shown = '';
+    hide();
+  };
+  let shownWait: string | undefined;
+  hooks.use(
+    watchWaits(briefWaitMs, (line) => {
+      if (line !== undefined) update((shown = shownWait = styleText('dim', `  ${line}`)));
+      else if (shown === shownWait) clear();
+    }),
+  );
   return {
     print,
     update: (now) => update((shown = progressBlock(now))),
-    clear: () => {
-      shown = '';
-      hide();
-    },
+    clear,
     [Symbol.asyncDispose]: async () => {
       hide();
       hooks.dispose();

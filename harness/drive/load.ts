@@ -1,7 +1,7 @@
 import { inspect } from 'node:util';
 import type { Key, Operations, Outcome } from 'knossos-js';
 import type { Call, Client } from '../client.ts';
-import { EnvironmentError, UsageError } from '../errors.ts';
+import { ClientFailure, EnvironmentError, UsageError } from '../errors.ts';
 import { noAnswerIn } from '../record/error-kinds.ts';
 import type { Phase } from '../record/plan.ts';
 import type { Random } from '../random.ts';
@@ -520,7 +520,8 @@ export class Load {
   }
 
   #onError(operation: Operation, error: unknown): void {
-    const isNoEffect = isNotApplied(error) || operation.requests.areAllUnsent;
+    const isNoEffect =
+      isNotApplied(error) || (operation.requests.areAllUnsent && !(error instanceof ClientFailure));
     const isLate = operation.ended;
     this.#errors.classify(error, isNoEffect || operation.isRead);
     if (!isLate) this.#countError(operation.f, error);

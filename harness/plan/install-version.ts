@@ -4,6 +4,7 @@ import { EnvironmentError } from '../errors.ts';
 import { lastOutputLines } from '../support/last-output.ts';
 import type { Test } from './command-line.ts';
 import { loadSystem } from './plugins.ts';
+import { waitingFor } from '../support/waiting.ts';
 
 /** How many lines of output to show when an installer fails. */
 const SHOWN_LINES = 12;
@@ -30,6 +31,7 @@ export async function runInstaller(
   version: string,
   [program = '', ...args]: readonly string[],
 ): Promise<void> {
+  using _installing = waitingFor(`version ${version} to be installed`);
   const child = spawn(program, args, { stdio: ['ignore', 'ignore', 'pipe'] });
   let output = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => (output += text));

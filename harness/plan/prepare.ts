@@ -18,6 +18,7 @@ import { requireBoth, upgradedRecipes } from './select-upgrade.ts';
 import { selectWorkload } from './select-workload.ts';
 import { hasTransactions } from './swarm.ts';
 import type { TestOptions } from './test-options.ts';
+import { waitingFor } from '../support/waiting.ts';
 
 /**
  * A test whose plug-ins have been loaded, whose options have been validated, and whose plan has been created. It can be
@@ -61,6 +62,7 @@ export async function prepare(
   requestedOptions: TestOptions,
   { checkMachine = true } = {},
 ): Promise<PreparedTest> {
+  using _planning = waitingFor('the system to be loaded and the test to be planned');
   const test = await resolveTest(specifier, requestedOptions);
   const { system, project, options, settings, nemesis } = test;
   const load = await selectWorkload(test);

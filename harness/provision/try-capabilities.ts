@@ -11,6 +11,7 @@ import {
 } from '../runtime.ts';
 import { poll } from './processes.ts';
 import { registerRun } from './run-registry.ts';
+import { waitingFor } from '../support/waiting.ts';
 
 /** A test for a capability that not every machine supports. */
 interface Trial {
@@ -121,6 +122,7 @@ export async function tryCapabilities(
   // The disk test gets a separate node, because a node with a fault-injecting disk cannot start at all without FUSE.
   for (const [failingDisks, group] of Map.groupBy(wanted, ([capability]) => capability === 'disk')) {
     const run = `doctor-${process.pid}-${++clusters}`;
+    using _trying = waitingFor(`a trial of ${group.map(([, { what }]) => what).join(', ')}`);
     await using registration = await registerRun({ run, folders: [] });
     const recipe = (): Recipe => ({ image, command: ['sleep', '60'] });
     const { folder } = registration;

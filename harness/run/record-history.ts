@@ -11,16 +11,18 @@ import { VIOLATION_ENTRY } from '../record/run-log.ts';
 import type { CutShort } from '../judge/statistics.ts';
 import { parseNemesis } from '../plan/parse.ts';
 import { openEnvironment, type OpenTest } from '../plan/prepare.ts';
+import { ignoringFullDisk } from '../record/full-disk.ts';
 import type { Log } from '../record/run-log.ts';
 import type { Recorder } from '../record/recorder.ts';
 import type { Cluster } from '../runtime.ts';
 import { firstError } from '../support/inspect-error.ts';
 import type { Interrupts } from '../support/interrupt.ts';
+import { waitingFor } from '../support/waiting.ts';
 import { checkLogs, judgesLogs } from './check-logs.ts';
 import type { ClusterTeardown } from './cluster-teardown.ts';
 import { errorMessage } from './error-message.ts';
 import { memoryStore, type Print, type Recording, type Store } from './store.ts';
-import { UnawaitedErrors } from './unawaited-errors.ts';
+import { UnhandledErrors } from './unhandled-errors.ts';
 import { watchHistory, type HistoryWatch } from './watch-history.ts';
 
 /** The callbacks that keep the caller of a run informed while the history is being recorded. */
@@ -123,13 +125,22 @@ async function recordEvents(run: Running, recording: Recording): Promise<Recorde
   const isSimulated = prepared.runtime.traits.hasVirtualTime;
   const violation = new AbortController();
   const ended = new AbortController();
-  // Watch for unhandled promise rejections only if the nodes are real. The simulation passes such rejections on to its
-  // simulated nodes.
-  const unawaited = isSimulated ? undefined : new UnawaitedErrors();
+  // The history's clock starts when the nodes are ready, so earlier errors are recorded at that time.
+  let untilReady: (() => void)[] | undefined = [];
+  const reportUnhandled = (what: string, lastLines: readonly string[]): void => {
+    observer.print(what);
+    const annotate = (): void =>
+      void ignoringFullDisk(() => recorder.annotate('client failure', what, { details: { lastLines } }));
+    if (untilReady) untilReady.push(annotate);
+    else if (!ended.signal.aborted) annotate();
+  };
+  // Watch for unhandled errors only if the nodes are real. The simulation passes such errors on to its simulated nodes.
+  using unhandled = isSimulated ? undefined : new UnhandledErrors(reportUnhandled);
+  const system = unhandled?.watch(prepared.system, prepared.workload.reads ?? []) ?? prepared.system;
   const signal = AbortSignal.any([
     interrupts.stop,
     violation.signal,
-    ...(unawaited ? [unawaited.signal] : []),
+    ...(unhandled ? [unhandled.signal] : []),
   ]);
   signal.addEventListener('abort', () => environment.trace?.end());
   const log: Log = (line) => {
@@ -147,18 +158,26 @@ async function recordEvents(run: Running, recording: Recording): Promise<Recorde
   if (watch?.isBesideSimulation) watchUntil(left.signal);
 
   const running = environment.run(async (): Promise<Recorded> => {
+    using preparing = new DisposableStack();
+    preparing.use(waitingFor('the nodes to be created'));
     const cluster = await provision(prepared, store.logFolder, log, interrupts.abandon);
+    preparing.use(waitingFor('the nodes to be ready and set up'));
     teardown.cluster = cluster;
     if (!watch?.isBesideSimulation) watchUntil(ended.signal);
     try {
       const { failure, events } = await driveCluster(
-        prepared,
+        { ...prepared, system },
         cluster,
         { ...recording, recorder },
         {
           log,
           signal,
-          onReady: (version) => store.begin(version),
+          onReady: (version) => {
+            preparing.dispose();
+            store.begin(version);
+            for (const annotate of untilReady ?? []) annotate();
+            untilReady = undefined;
+          },
           onProgress: update && ((now) => update({ ...now, hasViolation })),
           beforeLoad:
             beforeLoad &&
@@ -169,7 +188,7 @@ async function recordEvents(run: Running, recording: Recording): Promise<Recorde
               })),
         },
       );
-      const mistake = failure instanceof ClientError ? failure : unawaited?.mistake;
+      const mistake = failure instanceof ClientError ? failure : unhandled?.mistake;
       const error = mistake ?? failure;
       if (error !== undefined) annotateEnd(recorder, failedWith(error));
       else if (interrupts.stop.aborted) annotateEnd(recorder, INTERRUPTED);
@@ -181,7 +200,10 @@ async function recordEvents(run: Running, recording: Recording): Promise<Recorde
       if (isSimulated) await teardown.takeDown();
     }
   });
-  const recorded = await running.finally(() => left.abort());
+  const recorded = await running.finally(() => {
+    left.abort();
+    ended.abort();
+  });
   if (!isSimulated && judgesLogs(prepared)) {
     await teardown.killNodes();
     await environment.time.sleep(LAST_OUTPUT_MS);

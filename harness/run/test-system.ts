@@ -16,6 +16,7 @@ import type { Print } from './store.ts';
 import { NO_TESTS, whyNoVerdict, withTest } from './swarm-totals.ts';
 import { ThreadPolicy, withReusedThreads, type TrialRun } from './thread-policy.ts';
 import type { Selected } from './try-one.ts';
+import { waitingFor } from '../support/waiting.ts';
 
 export interface TestSystemOptions extends Pick<Plan, 'night'>, Pick<EngineOptions, 'needsMap'> {
   /** The number of CPU cores that a simulated swarm may use. The default is 1. */
@@ -132,6 +133,7 @@ export async function selectTest(
   // Without --time, the number of tests depends on how much work they take, so the total is not known in advance.
   const count = swarm.options.time === undefined ? '' : ` of ${tests.length}`;
   const done: Required<Omit<Selected, 'swarm' | 'decided' | 'isDistrusted'>>[] = [];
+  using _searching = waitingFor('the tests of the swarm');
   let totals = NO_TESTS;
   let violation: TrialRun | undefined;
   for await (const { tried, run } of searchSwarm(swarm, search)) {

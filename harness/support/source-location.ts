@@ -29,6 +29,13 @@ export function locationOf(error: unknown): string | undefined {
 export const isFromOutside = (error: unknown): boolean =>
   error instanceof Error && !framesOf(error).some(({ file }) => isOwnFile(file));
 
+/** Returns whether an error's stack has a frame in an installed package, and none in Labrys. */
+export const isFromLibrary = (error: unknown): boolean =>
+  isFromOutside(error) && framesOf(error).some(({ file }) => file.includes(`${sep}node_modules${sep}`));
+
+/** Returns whether the innermost frame of an error's stack, apart from Node's own frames, is in Labrys. */
+export const isThrownByLabrys = (error: unknown): boolean => isOwnFile(framesOf(error)[0]?.file ?? '');
+
 function framesOf(error: unknown): readonly { readonly file: string; readonly position: string }[] {
   const stack = error instanceof Error ? (error.stack ?? '') : '';
   return [...stack.matchAll(FRAME)].map(([, where = '', position = '']) => ({

@@ -16,6 +16,7 @@ import { EnvironmentError } from '../../errors.ts';
 import { commandPath } from '../../support/command-path.ts';
 import { isOwnFolder } from '../../support/own-folder.ts';
 import { sha256 } from '../../support/sha256.ts';
+import { waitingFor } from '../../support/waiting.ts';
 
 /** The directory that contains the sources of the C programs, with one subdirectory per program. */
 const sources = fileURLToPath(new URL('.', import.meta.url));
@@ -56,6 +57,7 @@ export async function buildNativeProgram(
   const hash = sha256([process.arch, ...commonFlags, ...flags, ...inputs].join('\0'));
   const path = join(cacheFolder('native'), `${name}-${hash.slice(0, 16)}`);
   if (existsSync(path)) return path;
+  using _compiling = waitingFor(`${name} to be compiled`);
   await compile(
     files.filter((file) => file.endsWith('.c')).map((file) => join(folder, file)),
     path,

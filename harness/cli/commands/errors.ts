@@ -19,8 +19,8 @@ export async function errors(
   { json, quiet = false, wait, ...given }: TestFlags & { readonly wait: string },
 ): Promise<number> {
   const [options, waitMs] = [withRuntimeOf(system, parseOptions(given)), parseDuration(wait, '--wait')];
-  await prepareProcess({ system, options });
   await using view = await openProgressView({ quiet });
+  await prepareProcess({ system, options }, view);
   const { run, errors: result } = await measureErrors({ system, options }, waitMs, view);
   view.clear();
   if (result === undefined) {

@@ -10,14 +10,14 @@ import { usableProcessors } from '../../run/scheduler.ts';
 import { testSystem } from '../../run/test-system.ts';
 import { printError } from '../../support/output.ts';
 import { RunPrinter } from '../print.ts';
-import { openProgressView } from '../progress-view.ts';
+import { openProgressView, type ProgressView } from '../progress-view.ts';
 import type { TestFlags } from '../test-command.ts';
 
 /** Implements `labrys test`, which runs one test and checks its history. */
 export async function test(system: string, { json, quiet = false, ...given }: TestFlags): Promise<number> {
   const options = withRuntimeOf(system, parseOptions(given));
-  await prepareProcess({ system, options });
   await using view = await openProgressView({ quiet });
+  await prepareProcess({ system, options }, view);
   const printer = new RunPrinter({ json });
   const onVerdict: Observer['onVerdict'] = (known) => {
     view.clear();
@@ -49,10 +49,11 @@ export async function test(system: string, { json, quiet = false, ...given }: Te
  * Installs the requested versions of the system under test. If the nodes are local, it also restarts Labrys in new
  * Linux namespaces, so call it before anything is loaded or printed.
  */
-export async function prepareProcess(test: Test): Promise<void> {
+export async function prepareProcess(test: Test, view: ProgressView): Promise<void> {
   await installVersions(test, (version, command) => {
     printError(`Installing version ${version}. Later runs will reuse it.\n`);
     return runInstaller(version, command);
   });
+  view.clear();
   if (await needsNamespaces(test)) enterNamespace();
 }

@@ -16,6 +16,7 @@ import { watchHistory } from '../watch-history.ts';
 import { writePart } from './mirror.ts';
 import type { FilePart, GuestMessage } from './protocol.ts';
 import { startGuest } from './start-guest.ts';
+import { waitingFor } from '../../support/waiting.ts';
 
 /**
  * Works like {@link recordHistory}, except that the nodes are gone when it returns. If the guest exits prematurely, the
@@ -64,8 +65,10 @@ async function follow(run: Running, history: ArrivingHistory, keepsData: boolean
       ended,
     });
 
+  const starting = resources.use(waitingFor('the nodes in the virtual machine to be ready'));
   for await (const line of guest.output(interrupts.abandon)) {
     const message = JSON.parse(line) as GuestMessage;
+    if ('progress' in message) starting[Symbol.dispose]();
     if ('file' in message) {
       const bytes = save(store.logFolder, message.file);
       if (message.file.path === 'history.jsonl') history.add(message.file, bytes, watch?.recorder);

@@ -19,6 +19,7 @@ import type { Log } from '../../record/run-log.ts';
 import { writeFailure } from '../../support/inspect-error.ts';
 import { argumentsOf } from '../../support/shell-words.ts';
 import type { Control, GuestJob } from './protocol.ts';
+import { waitingFor } from '../../support/waiting.ts';
 
 const MAIN = fileURLToPath(new URL('./guest-main.ts', import.meta.url));
 /**
@@ -51,6 +52,7 @@ export async function startGuest(
   resources: AsyncDisposableStack,
   signal: AbortSignal,
 ): Promise<Guest> {
+  using _booting = waitingFor('the virtual machine to boot');
   const { run } = prepared.plan;
   const tools = findTools();
   const log: Log = ({ progress }) => void (typeof progress === 'string' && request.print(progress));
