@@ -1,3 +1,5 @@
+// The global `performance` is not available while a simulation is running.
+import { performance } from 'node:perf_hooks';
 import { styleText } from 'node:util';
 import { escapeControls } from 'knossos-js/results';
 import { createLogUpdate } from 'log-update';
@@ -27,8 +29,6 @@ export async function openProgressView(options: { readonly quiet: boolean }): Pr
 const print = (line: string): void => printError(`${line}\n`);
 
 const lineSeconds = 10;
-/** How long a log stays silent during a wait. This leaves time for the timer to be late within {@link lineSeconds}. */
-const silentMs = 7000;
 /** How long a wait must last before a terminal shows it. */
 const briefWaitMs = 2000;
 
@@ -45,7 +45,12 @@ function watchWaits(leastMs: number, show: (line: string | undefined) => void): 
   return { [Symbol.dispose]: () => clearInterval(timer) };
 }
 
-function lineView(): ProgressView {
+/**
+ * Creates the view for a log.
+ *
+ * @param silentMs How long the log stays silent during a wait. The default leaves time for a late timer.
+ */
+export function lineView(silentMs = 0.7 * lineSeconds * 1000): ProgressView {
   let next = 0;
   // Count the silence from the start of the process, which has already spent time on loading.
   let printedAt = 0;

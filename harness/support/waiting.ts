@@ -1,4 +1,6 @@
 /** Keeps track of what Labrys is waiting for while it prepares a run, so that the progress view can say so. */
+// The global `performance` is not available while a simulation is running.
+import { performance } from 'node:perf_hooks';
 
 export interface Wait {
   /** A phrase that completes "waiting for", such as `the nodes to start`. */

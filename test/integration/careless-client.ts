@@ -44,7 +44,7 @@ export default defineSystem({
       async add({ key, value }) {
         const number = ++additions;
         if (bug === 'no-await' && number === 3) return void sleep(20).then(() => fail('the addition failed'));
-        if (bug === 'in-labrys') setTimeout(parseNemesis);
+        if (bug === 'in-labrys') setTimeout(parseNemesis, 0, undefined as never);
         if (bug !== 'loses-additions' || number % 5 !== 0) sets.set(key, [...(sets.get(key) ?? []), value]);
         if (number === 4) later(() => new EventEmitter().emit('error', new Error('an event')));
         if (number === 8) void Promise.reject(new Error('a rejection'));
