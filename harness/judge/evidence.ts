@@ -62,8 +62,9 @@ export function findingsOf(
       : []),
     ...(requires.mayForget ? [] : [...finalFindings(statistics).map(basic), ...leftOutFindings(statistics)]),
     ...(plan.faults.length > 0 ? faultFindings(plan, statistics) : []),
-    ...statistics.sometimes.map(({ what, seen, reason, hint }) => ({
+    ...statistics.sometimes.map(({ what, seen, reason, hint, isBadNews }) => ({
       what,
+      ...(isBadNews && { isBadNews }),
       required: 'at least once',
       seen: reason ?? (seen ? 'yes' : 'never'),
       enough: seen,

@@ -26,7 +26,7 @@ const PATIENCE_NS = 3e9;
  * Labrys did not wait for a late answer, as at the end of a phase. They need no other explanation unless they exceed
  * both this count and this fraction of the operations.
  */
-const MAX_SLOW = { operations: 10, share: 0.05 };
+const MAX_SLOW = { operations: 10, share: 0.1 };
 
 /**
  * Looks for an explanation for every operation that ended with an error, in time linear in the size of the history.

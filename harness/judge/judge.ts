@@ -11,7 +11,7 @@ import type { Checked } from './checked.ts';
 import { countMessages } from './count-messages.ts';
 import { checkProperties } from './properties.ts';
 import type { HistorySource } from './read-history.ts';
-import { resultOf, type ResultInput } from './result-of.ts';
+import { hasOwnWorkload, resultOf, type ResultInput } from './result-of.ts';
 import { withHistoryOfKey, withLeadUp } from './lead-up.ts';
 import { emptyStatistics, statistics, type CutShort } from './statistics.ts';
 import { inThread } from './threads.ts';
@@ -108,8 +108,7 @@ export async function judge(
   const gathered = statisticsOfRun(test, subject, read, folder);
   const checkMs = Math.round(performance.now() - began);
   const properties = checkProperties(read.history, annotations, plan);
-  const isOwnWorkload = plan.workload.inSystem === true || /[/\\.]/.test(plan.workload.name);
-  const tell = workload.callbacks ? withHistoryOfKey : isOwnWorkload ? withLeadUp : undefined;
+  const tell = workload.callbacks ? withHistoryOfKey : hasOwnWorkload(plan) ? withLeadUp : undefined;
   if (tell) for (const [i, checked] of checks.entries()) checks[i] = tell(checked, read.history, annotations);
   const run = { folder, plan, ...gathered, properties, cutShort, checkMs };
   let result = resultOf({ ...run, checks });

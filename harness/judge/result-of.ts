@@ -95,7 +95,7 @@ export function resultOf(judged: ResultInput): Result {
       violation: shown,
     }),
     ...(verdict === 'undecided' &&
-      hasBadNews(verdicts, requiredFindings(plan, evidence)) && { hasBadNews: true }),
+      hasBadNews(plan, verdicts, requiredFindings(plan, evidence)) && { hasBadNews: true }),
     ...(violated &&
       shown && {
         counterexample: {
@@ -180,11 +180,20 @@ function verdictOf(
   return allValid && evidence.every(({ enough }) => enough) ? 'pass' : 'undecided';
 }
 
-/** Returns whether an undecided run showed that something went wrong, as opposed to merely testing too little. */
-function hasBadNews(checks: readonly Verdict[], evidence: readonly Finding[]): boolean {
+/** Returns whether the workload is defined by the user. */
+export const hasOwnWorkload = ({ workload }: Plan): boolean =>
+  workload.inSystem === true || /[/\\.]/.test(workload.name);
+
+/**
+ * Returns whether an undecided run showed that something went wrong, as opposed to merely testing too little. Labrys
+ * cannot tell why a user's checker has no result, so it assumes the worse reason.
+ */
+function hasBadNews(plan: Plan, checks: readonly Verdict[], evidence: readonly Finding[]): boolean {
   return (
     evidence.some(({ enough, isBadNews }) => !enough && isBadNews) ||
-    [...checks, ...leaves(checks)].some(({ valid, isSuspicious }) => valid === 'unknown' && isSuspicious)
+    [...checks, ...leaves(checks)].some(
+      ({ valid, isSuspicious }) => valid === 'unknown' && (isSuspicious === true || hasOwnWorkload(plan)),
+    )
   );
 }
 

@@ -89,6 +89,7 @@ interface Sometimes {
   /** The error that made it impossible to determine whether the event occurred. */
   readonly reason?: string;
   readonly hint?: string | undefined;
+  readonly isBadNews?: true;
 }
 
 /** A crash in the history, which means that a node's process exited without having been killed by a fault. */
@@ -172,6 +173,7 @@ export function statistics<Options>(
     sometimes: Object.entries(workload.sometimes?.(invoked, size, models) ?? {}).map(([what, seen]) => ({
       ...evaluate(what, () => seen(history)),
       hint: seen.hint,
+      ...(seen.isBadNews && { isBadNews: true }),
     })),
   };
 }

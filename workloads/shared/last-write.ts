@@ -78,9 +78,12 @@ export function lastWriteWasSeen<Ops extends Operations>(
     return true;
   };
   return {
-    'the last write reached every node that responds': withHint(
-      `A node still did not have it after ${withinMs} ms. Has that node stopped replicating? If it is only slow, try --with within=${4 * withinMs || CATCH_UP_MS}.`,
-      wasSeen,
+    'the last write reached every node that responds': Object.assign(
+      withHint(
+        `A node still did not have it after ${withinMs} ms. Has that node stopped replicating? If it is only slow, try --with within=${4 * withinMs || CATCH_UP_MS}.`,
+        wasSeen,
+      ),
+      { isBadNews: true } as const,
     ),
   };
 }

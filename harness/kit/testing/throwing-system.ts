@@ -7,5 +7,6 @@ export default kitSystem({
   module: new URL('./throwing-protocol.ts', import.meta.url),
   protocol,
   hasLeader: true,
+  expectedErrors: [/was not begun|goes on|is complete/],
   clients: [kitClient(register)],
 });
