@@ -1,16 +1,10 @@
 /** Serves and records the requests that nodes send to Labrys. See {@link Workload.callbacks}. */
 import { randomUUID } from 'node:crypto';
-import { createSocket } from 'node:dgram';
-import { once } from 'node:events';
-import { createServer } from 'node:http';
-import type { AddressInfo } from 'node:net';
 import type { Key, Operations } from 'knossos-js';
 import type { Call, Client, ClientBinding, Connection } from '../client.ts';
 import { UsageError } from '../errors.ts';
 import { seeded, type Random } from '../random.ts';
 import { FIRST_CALLBACK_PROCESS } from '../record/callback-process.ts';
-import type { Node } from '../runtime.ts';
-import { parseAddress } from '../support/sockets.ts';
 import type { Callbacks, OperationGenerator } from '../workload.ts';
 import type { DriveRequest } from './request.ts';
 import { generatorOf } from './source.ts';
@@ -134,69 +128,22 @@ class CallbackRecorder {
 }
 
 /**
- * Starts the HTTP server for callbacks. It listens on the address at which the nodes can reach this machine, such as
- * the address of a container bridge. Other machines may be able to reach that address too, so the URLs contain a
- * secret.
+ * Starts the HTTP server for callbacks. It listens on an address that the nodes can reach, such as the address of a
+ * container bridge. Other machines may be able to reach that address too, so the URLs contain a secret.
  */
 async function serve(
-  { cluster, system }: DriveRequest,
+  { cluster }: DriveRequest,
   calls: CallbackRecorder,
 ): Promise<{ readonly url: string; close(): void }> {
-  const [port] = Object.keys(system.ports);
-  const hostOf = (node: Node): string | undefined => node.member?.host ?? clientHostOf(node, port);
-  const names = new Map(cluster.nodes.map((node) => [hostOf(node), node.name]));
-  const host = await ownAddressTowards([...names.keys()].find((one) => one !== undefined));
+  if (cluster.serve === undefined)
+    throw new UsageError('the nodes of this workload must connect to Labrys, but they have no network', {
+      hint: 'Use --runtime local or docker.',
+    });
   const prefix = `/${randomUUID()}/`;
-  const server = createServer((request, response) => {
-    const { url = '', socket } = request;
-    // Disable keep-alive. Otherwise, a node could reuse a connection just as the server closes it, and its request
-    // would fail spuriously.
-    const respond = (status: number): void => void response.writeHead(status, { connection: 'close' }).end();
-    request.resume();
-    if (!url.startsWith(prefix)) return respond(404);
-    const { remoteAddress = 'an unknown node' } = socket;
-    response.once(
-      'close',
-      calls.begin(names.get(remoteAddress) ?? remoteAddress, url.slice(prefix.length), respond),
-    );
+  const server = await cluster.serve((node, path, respond) => {
+    if (path.startsWith(prefix)) return calls.begin(node, path.slice(prefix.length), respond);
+    respond(404);
+    return () => {};
   });
-  await once(server.listen(0, host), 'listening');
-  return {
-    url: `http://${host}:${(server.address() as AddressInfo).port}${prefix}`,
-    close: () => server.close().closeAllConnections(),
-  };
-}
-
-/**
- * Returns the host at which clients connect to the node, or undefined if the node does not have the port, which can
- * happen for a service in a Compose file.
- */
-function clientHostOf(node: Node, port: string | undefined): string | undefined {
-  try {
-    return port === undefined ? undefined : parseAddress(node.address(port)).host;
-  } catch {
-    return undefined;
-  }
-}
-
-/**
- * Returns the local address that this machine uses to reach `host`. Connecting a UDP socket makes the kernel choose a
- * route, without sending any packets.
- */
-async function ownAddressTowards(host: string | undefined): Promise<string> {
-  if (host === undefined)
-    throw new UsageError(
-      'the nodes of this workload must connect to Labrys, but their addresses are unknown',
-      {
-        hint: 'Use --runtime local or docker, and give the system a port.',
-      },
-    );
-  const socket = createSocket('udp4');
-  try {
-    socket.connect(9, host);
-    await once(socket, 'connect');
-    return socket.address().address;
-  } finally {
-    socket.close();
-  }
+  return { url: `http://${server.address}${prefix}`, close: () => server[Symbol.dispose]() };
 }

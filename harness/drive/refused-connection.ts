@@ -34,10 +34,12 @@ export async function whyRefused(
   };
   const sockets = await node.sockets?.().catch(() => undefined);
   const listens = sockets && listeningAddresses(sockets.table);
-  const isRefused = code === 'ECONNREFUSED' && address !== undefined;
-  // A closed port does not always cause a refusal. Some drivers report a timeout instead, and a forwarded connection is
-  // reset.
-  const port = isRefused ? refusedPort : compose && sockets && closedPort(sockets.ports, listens ?? []);
+  // If the connection is forwarded, the error names a port on this machine, which means nothing to the user.
+  const isForwarded = sockets?.forwarded?.includes(`${address}:${refusedPort}`) === true;
+  const isRefused = code === 'ECONNREFUSED' && address !== undefined && !isForwarded;
+  // A closed port does not always cause a refusal. Some drivers report a timeout instead.
+  const mayBeClosed = compose || isForwarded ? sockets : undefined;
+  const port = isRefused ? refusedPort : mayBeClosed && closedPort(mayBeClosed.ports, listens ?? []);
   if (port === undefined) return undefined;
   const isExpected = (one: string): boolean =>
     whileStarting?.some((other) => other !== port && one.endsWith(`:${other}`)) === true;

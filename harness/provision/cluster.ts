@@ -8,6 +8,7 @@ import { SandboxNetwork, type NodeEnd } from './network.ts';
 import { byPort, ExistingNode, SandboxedNode, type NodeRequest } from './node.ts';
 import { nodeFolder } from './output.ts';
 import { inContainer, type Sandbox } from './sandbox.ts';
+import { serveNodes } from './serve-nodes.ts';
 
 /** How long to wait after starting the nodes before checking that they are still running. */
 const STARTUP_CHECK_MS = 100;
@@ -33,7 +34,7 @@ const mechanisms: Runtime['mechanisms'] = {
  * add everything that it creates to `resources`, so that nothing is left behind if setup fails later.
  *
  * In the result, `setCuts` is the function that blocks links, and defaults to {@link filteredLinks}. For `bystanders`,
- * see {@link Network.bystanders}.
+ * see {@link Network.bystanders}. `peers` lists everything that may connect to Labrys, and defaults to the sandboxes.
  */
 export type FindSandboxes = (
   spec: ClusterSpec,
@@ -45,6 +46,7 @@ export type FindSandboxes = (
     readonly sandboxes: readonly Sandbox[];
     readonly bystanders?: readonly NodeEnd[];
     readonly setCuts?: Network['setCuts'];
+    readonly peers?: readonly Pick<NodeEnd, 'name' | 'addresses'>[];
   } & Pick<Cluster, 'services'>
 >;
 
@@ -67,6 +69,7 @@ async function startCluster(spec: ClusterSpec, signal: AbortSignal, find: FindSa
       sandboxes,
       services,
       bystanders = [],
+      peers = sandboxes,
       setCuts = filteredLinks([...sandboxes, ...bystanders]),
     } = await find(spec, resources, signal, assertions);
     signal.throwIfAborted();
@@ -79,6 +82,7 @@ async function startCluster(spec: ClusterSpec, signal: AbortSignal, find: FindSa
       lost,
       services,
       assertions,
+      serve: serveNodes(peers, sandboxes[0]?.relay),
       ...started,
       [Symbol.asyncDispose]: () => resources.disposeAsync(),
     };

@@ -66,7 +66,12 @@ abstract class AnyNode<Request extends NodeRequest = NodeRequest> {
   }
 
   async kill(): Promise<void> {
-    await this.logged('kill', () => this.#signalAll('KILL'));
+    const { relay, addresses, restarter } = this.sandbox;
+    const kill = async (): Promise<void> => {
+      await restarter?.kill?.();
+      await this.#signalAll('KILL');
+    };
+    await this.logged('kill', () => relay?.refusing(addresses[0] ?? '', kill) ?? kill());
   }
 
   async pause(): Promise<void> {
@@ -98,7 +103,8 @@ abstract class AnyNode<Request extends NodeRequest = NodeRequest> {
     if (pid === undefined) return undefined;
     const read = (name: string) => readFileOf(this.agent, 'self', `/proc/${pid}/net/${name}`);
     const table = (await read('tcp')) + (await read('tcp6'));
-    return { table, ports: Object.values(this.request.ports) };
+    const forwarded = this.sandbox.relay && Object.values(this.request.addresses);
+    return { table, ports: Object.values(this.request.ports), forwarded };
   }
 
   protected readonly pids = async (): Promise<readonly number[]> => [
@@ -154,11 +160,6 @@ export class ExistingNode extends AnyNode implements Node {
   readonly stop = this.sandbox.restarter?.stop?.bind(this.sandbox.restarter);
   readonly exitStatus = this.sandbox.restarter?.exitStatus?.bind(this.sandbox.restarter);
   readonly hasRestarted = this.sandbox.restarter?.hasRestarted?.bind(this.sandbox.restarter);
-
-  override async kill(): Promise<void> {
-    await this.sandbox.restarter?.kill?.();
-    await super.kill();
-  }
 
   override async state(): Promise<NodeState> {
     const state = await super.state();
