@@ -28,7 +28,7 @@ const disposableStacks = Object.fromEntries(
 );
 
 /**
- * Packages to exclude from the bundle. dockerode needs them only for BuildKit sessions, which Labrys does not use, and
+ * Packages to exclude from the bundle. dockerode needs them only for its own BuildKit sessions, which Labrys does not use, and
  * they take 0.2 s to load.
  */
 const unused = { '@grpc/grpc-js': false, '@grpc/proto-loader': false, protobufjs: false } as const;

@@ -1,8 +1,9 @@
 # The agent's commands for the processes, files and packet filters of a node's sandbox.
 #
-#     container ID                Find the first process of a container, and its start time. ID is either the engine's
+#     container ID [PID]          Find the first process of a container, and its start time. ID is either the engine's
 #                                 container ID, or the process ID of the hold.pl whose descendants make up the node.
-#                                 -> ok PID START
+#                                 PID is the process that the engine names. It is used if no control group is named
+#                                 after the container, as with a rootless engine without systemd. -> ok PID START
 #     container-processes ID PID START
 #                                 List the container's processes with their states, such as `812S`, leaving out an
 #                                 adopted process. The list is empty if the first process has exited.
@@ -16,6 +17,7 @@
 #                                 file is executable only if it begins with #!.
 #     make-folder PID PATH        Create a directory in the same way.
 #     read-file PID PATH          -> ok CONTENT
+#     identify PATH               -> ok BOOT:DEVICE:INODE, or only `ok` if there is no such file.
 #     filter (NAME SCRIPT)...     Execute nft commands, separated by `;`, as one transaction in the namespace NAME.
 #     namespace-path NAME         Return a path by which other programs on the machine can open the namespace. Unlike
 #                                 /proc/PID/ns/net, it remains valid when a container restarts. -> ok PATH
@@ -41,7 +43,7 @@ my @holds;       # The output pipes of the hold.pl processes. Closing one waits 
 # processes first: those that have PID 1 in a container, from newest to oldest.
 my %group_of;    # The keys have the form "PID START".
 sub container {
-    my ($id) = @_;
+    my ($id, $named) = @_;
     return ($id, start_of($id) || die "gone\n") if $id =~ /^\d{1,10}$/;
     $id =~ /^\w{12,}$/ or die "no container id\n";
     my (@first, @others);
@@ -51,6 +53,7 @@ sub container {
     }
     my $is_in = sub { index($group_of{"@{$_[0]}"} ||= content("/proc/$_[0][0]/cgroup"), $id) >= 0 };
     for my $process (sort { $b->[1] <=> $a->[1] } @first) { return @$process if $is_in->($process) }
+    for my $process (@first) { return @$process if $process->[0] == ($named // 0) }
     # The container has no PID 1 of its own, which happens if a pod shares the machine's PID namespace. Return its
     # oldest process instead.
     for my $process (sort { $a->[1] <=> $b->[1] } @others) { return @$process if $is_in->($process) }
@@ -157,6 +160,11 @@ sub read_file {
     return 'x' . unpack 'H*', in_root_of($pid, sub { content(decode($path)) });
 }
 
+sub identify {
+    my @found = stat decode($_[0]) or return;
+    return join ':', content('/proc/sys/kernel/random/boot_id') =~ s/\s+//r, @found[0, 1];
+}
+
 # Runs `act` in a child process that has the same root directory as PID. This ensures that symbolic links, which the
 # node may have created, cannot lead to files on the host machine.
 sub in_root_of {
@@ -210,5 +218,5 @@ return {
     container => \&container, 'container-processes' => \&container_processes,
     hold => \&hold, adopt => sub { $adopted{ $_[0] } = 1; return }, signal => \&send_signal, filter => \&filter,
     'make-folder' => \&make_folder, 'write-file' => \&write_file, 'read-file' => \&read_file, finish => sub { exit 0 },
-    'namespace-path' => sub { "/proc/$$/fd/" . fileno(main::namespace($_[0])->{handle}) },
+    identify => \&identify, 'namespace-path' => sub { "/proc/$$/fd/" . fileno(main::namespace($_[0])->{handle}) },
 };

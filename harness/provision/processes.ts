@@ -1,3 +1,4 @@
+import { readFileSync, statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Agent } from '../agent/agent.ts';
 
@@ -14,14 +15,18 @@ export interface RunningContainer {
   readonly started: number;
 }
 
+/** The ID of a container, perhaps together with the ID of its first process as the engine reports it. */
+export type ContainerId = string | { readonly id: string; readonly pid: number };
+
 /** Asks the agent to find a running container. Rejects if the container has exited. */
-export async function findContainer(agent: Agent, id: string): Promise<RunningContainer> {
-  const [pid, started] = await agent.request('container', id);
+export async function findContainer(agent: Agent, container: ContainerId): Promise<RunningContainer> {
+  const { id, pid: reported } = typeof container === 'string' ? { id: container, pid: 0 } : container;
+  const [pid, started] = await agent.request('container', id, reported);
   return { id, pid: Number(pid), started: Number(started) };
 }
 
 /** Finds a container that was created for this run, and arranges for it to be terminated when the agent exits. */
-export async function adoptContainer(agent: Agent, id: string): Promise<RunningContainer> {
+export async function adoptContainer(agent: Agent, id: ContainerId): Promise<RunningContainer> {
   const container = await findContainer(agent, id);
   await agent.request('adopt', container.pid);
   return container;
@@ -34,7 +39,7 @@ export async function adoptContainer(agent: Agent, id: string): Promise<RunningC
 export async function enterContainer(
   agent: Agent,
   name: string,
-  id: string,
+  id: ContainerId,
   isOwn = true,
 ): Promise<RunningContainer> {
   const container = await (isOwn ? adoptContainer : findContainer)(agent, id);
@@ -70,6 +75,24 @@ export async function readFileOf(agent: Agent, pid: number | 'self', path: strin
   const [content = ''] = await agent.request('read-file', pid, encode(path));
   return decode(content).toString();
 }
+
+/**
+ * Returns a string that identifies a file or a namespace among those of all running machines, or `undefined` if the
+ * path does not exist. It consists of the kernel's boot ID, the device number and the inode number.
+ */
+export function identityOf(path: string): string | undefined {
+  try {
+    const { dev, ino } = statSync(path, { bigint: true });
+    const boot = process.platform === 'linux' ? readFileSync('/proc/sys/kernel/random/boot_id', 'utf8') : '';
+    return `${boot.trim()}:${dev}:${ino}`;
+  } catch {
+    return undefined;
+  }
+}
+
+/** Like {@link identityOf}, but for a path as the agent sees it. */
+export const identityAt = async (agent: Agent, path: string): Promise<string | undefined> =>
+  (await agent.request('identify', encode(path)))[0];
 
 /**
  * Calls `check` repeatedly until it returns a truthy value or `ms` milliseconds have passed, and returns its last

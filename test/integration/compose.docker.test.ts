@@ -5,6 +5,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { describe, expect, test } from 'vitest';
 import { compose } from '../../harness/provision/docker/compose/program.ts';
+import { containersOf } from '../../harness/provision/docker/compose/project.ts';
 import type { Engine } from '../../harness/provision/docker/engine/engine.ts';
 import { dockerMaintenance } from '../../harness/provision/docker/maintenance.ts';
 import {
@@ -232,6 +233,28 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
     expect(readdirSync(folder.path).toSorted()).toEqual(['killed.yml', 'results']);
   });
 
+  test('a container that the engine is still creating is not watched', async () => {
+    const { docker } = engine as Engine;
+    const project = `labrys-creating-${process.pid}`;
+    const Labels = { 'com.docker.compose.project': project };
+    // Docker lists the container while it is copying the image's files into the volume.
+    const created = docker.createContainer({
+      Image: IMAGE,
+      Cmd: ['true'],
+      Labels,
+      Volumes: { '/usr/share': {} },
+    });
+    const ended = created.then(() => true);
+    try {
+      while (!(await Promise.race([ended, sleep(5, false)])))
+        for (const { Id } of (await containersOf(docker, project, true)).values())
+          await docker.getContainer(Id).inspect();
+      expect((await containersOf(docker, project)).size).toBe(1);
+    } finally {
+      await (await created).remove({ v: true });
+    }
+  });
+
   test('without an engine, the hint does not name a runtime that cannot run it', async () => {
     using folder = scratch();
     const words = ['test', 'examples/compose/compose.yml', '--client', 'redis', '--nemesis', 'partition'];
@@ -305,6 +328,16 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
       ['--option', 'readySeconds=2'],
       3,
       /health check still fails after \d+ s: [\d. ]*10\.231\.77\.2[^]*no licence[^]*--option readySeconds/,
+    ],
+    [
+      'a missing config file',
+      JSON.stringify({
+        services: { db: { image: IMAGE, configs: ['a'] } },
+        configs: { a: { file: './a.conf' } },
+      }),
+      [],
+      3,
+      /mounts \S*a\.conf, which does not exist/,
     ],
     [
       'a service that ends',

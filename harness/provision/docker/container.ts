@@ -5,7 +5,7 @@ import type { Engine } from './engine/engine.ts';
 import { dockerError } from './engine/error.ts';
 import { labelsOf, NODE, resourceName } from './engine/labels.ts';
 import { describeImage } from './image/describe-image.ts';
-import { processOver, startProcess } from './engine/process.ts';
+import { attach, startProcess } from './engine/process.ts';
 import { settledWithin } from './engine/request-timeout.ts';
 import type { BridgeNetwork } from './network/bridge-network.ts';
 
@@ -36,6 +36,8 @@ export interface ContainerRequest {
 
 type StartedContainer = Pick<Sandbox, 'folders' | 'addresses' | 'start' | 'image'> & {
   readonly id: string;
+  /** The ID of the container's first process. */
+  readonly pid: number;
 };
 
 /**
@@ -83,11 +85,7 @@ export async function startContainer({
     }));
     const program = { path: `${HOLD.slice(1)}/hold`, content: hold, mode: 0o755 };
     await container.putArchive(await packTar([...folders, program]), { path: '/' });
-    const stream = await container.attach({ stream: true, stdout: true, stderr: true });
-    const written = recordOutput(
-      folder,
-      processOver(docker, stream, async () => undefined),
-    );
+    const written = recordOutput(folder, await attach(docker, container, { hasInput: false }));
     resources.defer(() => settledWithin(written, OUTPUT_TIMEOUT_MS));
     await container.start();
     const info = await container.inspect();
@@ -95,6 +93,7 @@ export async function startContainer({
       info.NetworkSettings.Networks[network.name] ?? {};
     return {
       id: container.id,
+      pid: info.State.Pid,
       folders: inContainer,
       addresses: [host, ...(host6 ? [host6] : [])],
       start: (command) => startProcess(docker, container, [`${HOLD}/hold`, ...command], { hasInput: false }),

@@ -1,9 +1,7 @@
 import { buffer } from 'node:stream/consumers';
 import { isDeepStrictEqual } from 'node:util';
-import { CLIENTS, type Capability, type Diagnosis, type Runtime } from '../../runtime.ts';
-import { ClientRelay } from '../client-relay.ts';
+import type { Capability, Diagnosis, Runtime } from '../../runtime.ts';
 import { eachOf, exampleRecipes, exampleUpgrades, sandboxRuntime, type FindSandboxes } from '../cluster.ts';
-import type { Machine } from '../machine.ts';
 import { nodeFolder } from '../output.ts';
 import type { Sandbox } from '../sandbox.ts';
 import { adoptContainer, enterContainer } from '../processes.ts';
@@ -14,7 +12,8 @@ import { connect, type Engine } from './engine/engine.ts';
 import { removeRun } from './engine/remove.ts';
 import { imageId } from './image/base-image.ts';
 import { ensureImage, imageOf, type ContainerImageRequest } from './image/image.ts';
-import { createBridgeNetwork, type BridgeNetwork } from './network/bridge-network.ts';
+import { createBridgeNetwork } from './network/bridge-network.ts';
+import { clientsOnEngine } from './network/clients.ts';
 
 /**
  * Returns a runtime that runs nodes in containers. It works with any engine that has Docker's API, on this machine or
@@ -45,25 +44,6 @@ export async function tryEngine(engine: Engine, only?: Capability): Promise<read
 }
 
 /**
- * Sets up the network endpoint that represents the clients, which is on the container engine's machine. If this process
- * has no route to the nodes, the clients connect through a relay in the agent's container.
- */
-export async function clientsOnEngine(
-  machine: Machine,
-  { gateways, hasRoute }: Pick<BridgeNetwork, 'gateways' | 'hasRoute'>,
-  resources: AsyncDisposableStack,
-): Promise<Pick<Sandbox, 'clients' | 'relay'>> {
-  // The agent's container uses the host network, so its own namespace is the clients' namespace.
-  await machine.agent.request('enter', CLIENTS, '/proc/self/ns/net');
-  const clients = { name: CLIENTS, machine, addresses: gateways };
-  if (hasRoute) return { clients };
-  return {
-    clients,
-    relay: resources.use(new ClientRelay(await machine.startProgram(['programs/relay.pl']))),
-  };
-}
-
-/**
  * Returns the image for the new version of a node, or `undefined` if it is the same as the old image. If the two images
  * have the same name but are built differently, the new one is renamed.
  */
@@ -89,8 +69,6 @@ async function findSandboxes(
   );
   const lastOutput = resources.use(new AsyncDisposableStack());
   resources.defer(() => removeRun(docker, run));
-  const network = await createBridgeNetwork(engine, run);
-  log({ message: 'network created', name: network.name, subnet: network.subnet, engine: engine.url });
   // Prepare the images one at a time, because they often share layers.
   const distinct = new Map(
     [...images, ...newImages.filter((one) => one !== undefined)].map((request) => [request.image, request]),
@@ -99,19 +77,22 @@ async function findSandboxes(
   signal.throwIfAborted();
   const machine = resources.use(await startContainerAgent(engine, run, log, failingDisks));
   const hold = await buffer((await machine.start(['cat', '/hold'])).stdout);
-  const { clients, relay } = await clientsOnEngine(machine, network, resources);
+  const network = await createBridgeNetwork(engine, run);
+  log({ message: 'network created', name: network.name, subnet: network.subnet, engine: engine.url });
+  const { clientsOn, relay } = await clientsOnEngine(engine, machine, [network.name], resources);
+  const clients = clientsOn([network.name]);
   const common = { engine, run, network, hold, resources: lastOutput };
   const sandboxes = await eachOf(nodes, async (name, i): Promise<Sandbox> => {
     const [{ image }, folder] = [images[i] as ContainerImageRequest, nodeFolder(spec.folder, name)];
     const next = newImages[i]?.image;
-    const { id, ...found } = await startContainer({
+    const { id, pid, ...found } = await startContainer({
       ...common,
       name,
       image,
       folder,
       sharesData: next !== undefined,
     });
-    const container = await enterContainer(machine.agent, name, id);
+    const container = await enterContainer(machine.agent, name, { id, pid });
     const sandbox = { name, machine, clients, ...found, container, relay };
     if (next === undefined) return sandbox;
     const second = await startContainer({ ...common, name, image: next, folder, beside: id });
@@ -120,7 +101,7 @@ async function findSandboxes(
       upgraded: {
         start: second.start,
         image: second.image,
-        container: await adoptContainer(machine.agent, second.id),
+        container: await adoptContainer(machine.agent, second),
       },
     };
   });

@@ -2,11 +2,12 @@ import type { Diagnosis, Leftover, Maintenance } from '../../runtime.ts';
 import { diagnosis } from '../try-capabilities.ts';
 import { BASE } from './agent/agent.ts';
 import { tryEngine } from './docker.ts';
+import { describeEngine } from './engine/describe-engine.ts';
 import { connect } from './engine/engine.ts';
 import { dockerError } from './engine/error.ts';
-import { HARNESS, RUN } from './engine/labels.ts';
+import { AGENT, HARNESS, RUN } from './engine/labels.ts';
 import { isAlive } from './engine/owner.ts';
-import { ignoreMissing, removeContainer, volumesWith } from './engine/remove.ts';
+import { ignoreMissing, removeContainer, removeContainers, volumesWith } from './engine/remove.ts';
 import { diagnoseImages } from './image/diagnose-images.ts';
 
 /**
@@ -27,11 +28,27 @@ async function leftovers(): Promise<readonly Leftover[]> {
     docker.listNetworks({ filters }),
     volumesWith(docker, filters.label),
   ]);
+  // A harness in another container or on another machine cannot be examined, but its agent exits as soon as it is gone.
+  const agents = containers.filter(({ Labels, State }) => AGENT in Labels && State === 'running');
+  const ownerIn = (labels: Readonly<Record<string, string>>): { run: string; inUse: boolean } => ({
+    run: labels[RUN] ?? '',
+    inUse: isAlive(
+      labels[HARNESS],
+      agents.some(({ Labels }) => Labels[HARNESS] === labels[HARNESS]),
+    ),
+  });
   return [
     ...containers.map((container) => ({
       what: `container ${container.Names[0]?.slice(1) ?? container.Id.slice(0, 12)}`,
       ...ownerIn(container.Labels),
-      remove: () => removeContainer(docker, container.Id),
+      remove: () =>
+        // The removal may fail because other containers of the same run depend on this one.
+        removeContainer(docker, container.Id).catch(() =>
+          removeContainers(
+            docker,
+            [RUN, HARNESS].map((key) => `${key}=${container.Labels[key]}`),
+          ),
+        ),
     })),
     ...networks.map((network) => ({
       what: `network ${network.Name}`,
@@ -46,18 +63,14 @@ async function leftovers(): Promise<readonly Leftover[]> {
   ];
 }
 
-const ownerIn = (labels: Readonly<Record<string, string>>): { run: string; inUse: boolean } => ({
-  run: labels[RUN] ?? '',
-  inUse: isAlive(labels[HARNESS]),
-});
-
 /** Checks whether a container engine responds, and which faults it supports. */
 const diagnose = (): Promise<readonly Diagnosis[]> =>
   diagnosis('docker engine', async () => {
     const engine = await connect();
     try {
-      const { ServerVersion, NCPU, MemTotal } = (await engine.docker.info()) as Record<string, string>;
-      const detail = `${ServerVersion} at ${engine.url}, ${NCPU} CPUs, ${Math.round(Number(MemTotal) / 2 ** 30)} GiB`;
+      const { product, version, isRootless, info } = await describeEngine(engine.docker);
+      const size = `${Number(info['NCPU'])} CPUs, ${Math.round(Number(info['MemTotal']) / 2 ** 30)} GiB`;
+      const detail = `${isRootless ? 'rootless ' : ''}${product} ${version} at ${engine.url}, ${size}`;
       const [images, tried] = [await diagnoseImages(engine, BASE), await tryEngine(engine)];
       return [
         detail,

@@ -2,10 +2,12 @@ import type Docker from 'dockerode';
 import { fileURLToPath } from 'node:url';
 import { agentFiles } from '../../../agent/agent.ts';
 import { machineOf, type Machine } from '../../machine.ts';
+import { readFileOf } from '../../processes.ts';
+import { describeEngine } from '../engine/describe-engine.ts';
 import type { Engine } from '../engine/engine.ts';
 import { dockerError } from '../engine/error.ts';
-import { labelsOf, NODE, resourceName } from '../engine/labels.ts';
-import { processOver, startProcess } from '../engine/process.ts';
+import { AGENT, labelsOf, NODE, resourceName } from '../engine/labels.ts';
+import { attach, startProcess } from '../engine/process.ts';
 import type { ProgressLog } from '../engine/progress.ts';
 import type { ContainerImageRequest } from '../image/image.ts';
 
@@ -46,6 +48,18 @@ export const AGENT_CAPABILITIES: readonly string[] = [
   'FOWNER',
 ];
 
+/** The engine's machine, as the agent's container gives access to it. */
+export interface ContainerAgent extends Machine {
+  readonly container: Docker.Container;
+  /** Whether the container shares the network namespace of the engine's machine, which contains the engine's bridges. */
+  readonly isOnHostNetwork: boolean;
+  /**
+   * Returns the ID of a process in the engine's mount namespace, in which the engine resolves the paths of volumes and
+   * bind mounts. It is the parent of the container's first process.
+   */
+  enginePid(): Promise<number>;
+}
+
 /**
  * Starts the agent for one run, in a container on the engine's machine. The agent can access the nodes' processes and
  * namespaces, so the nodes' images do not need any tools.
@@ -60,18 +74,22 @@ export async function startContainerAgent(
   failingDisks = false,
   name = resourceName(run, 'agent'),
   mounts: readonly Docker.MountSettings[] = [],
-): Promise<Machine> {
+): Promise<ContainerAgent> {
+  // An agent of a rootless engine can leave the machine's own network namespace, but cannot return to it. Before version
+  // 29, rootless Docker gives its containers the namespace of its bridges instead, to which the agent can return.
+  const { isRootless, product, version } = await describeEngine(docker);
+  const isOnHostNetwork = !isRootless || (product === 'Docker' && Number.parseInt(version) < 29);
   try {
     const container = await docker.createContainer({
       name,
       Image: AGENT_IMAGE,
-      Labels: labelsOf(run, { [NODE]: 'agent' }),
+      Labels: labelsOf(run, { [NODE]: 'agent', [AGENT]: 'true' }),
       OpenStdin: true,
       StdinOnce: true,
       AttachStdin: true,
       HostConfig: {
         AutoRemove: true,
-        NetworkMode: 'host',
+        NetworkMode: isOnHostNetwork ? 'host' : 'bridge',
         PidMode: 'host',
         UsernsMode: 'host',
         // dockerode's type definitions do not include this option, hence the cast.
@@ -79,27 +97,29 @@ export async function startContainerAgent(
         Mounts: [...mounts],
         CapDrop: ['ALL'],
         CapAdd: [...AGENT_CAPABILITIES],
-        SecurityOpt: ['seccomp=unconfined', 'apparmor=unconfined'],
+        SecurityOpt: ['seccomp=unconfined', 'apparmor=unconfined', 'label=disable'],
         Devices: failingDisks
           ? [{ PathOnHost: '/dev/fuse', PathInContainer: '/dev/fuse', CgroupPermissions: 'rw' }]
           : [],
       },
     });
-    const stream = await container.attach({
-      stream: true,
-      stdin: true,
-      stdout: true,
-      stderr: true,
-      hijack: true,
-    });
-    const process = processOver(docker, stream, async () => undefined);
+    const process = await attach(docker, container);
     await container.start();
-    return machineOf({
+    const machine = machineOf({
       name: 'the agent on the engine’s machine',
       agent: process,
       start: (command) => startProcess(docker, container, command),
       log,
     });
+    const enginePid = async (): Promise<number> => {
+      const status = await readFileOf(
+        machine.agent,
+        'self',
+        `/proc/${(await container.inspect()).State.Pid}/status`,
+      );
+      return Number(/^PPid:\s*(\d+)/m.exec(status)?.[1]);
+    };
+    return Object.assign(machine, { container, isOnHostNetwork, enginePid });
   } catch (cause) {
     throw dockerError(`cannot start the agent ${name}`, cause);
   }

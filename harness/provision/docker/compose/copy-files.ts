@@ -1,68 +1,164 @@
-import { existsSync } from 'node:fs';
-import { EnvironmentError } from '../../../errors.ts';
-import { AGENT_IMAGE } from '../agent/agent.ts';
-import type { Engine } from '../engine/engine.ts';
-import { dockerError } from '../engine/error.ts';
-import { removeContainer } from '../engine/remove.ts';
-import { unescaped } from './model.ts';
-
-const MAX_GB = 2;
 /**
- * A shell script that copies `/from/N` to `/to/N` for each argument N. It exits with code 100 if the files are too
- * large.
+ * Makes the bind-mounted files of a Compose project available on the engine's machine.
+ *
+ * A Compose file names paths on this machine, but the engine resolves them on its own, and silently creates an empty
+ * directory for a path that it does not find. The two differ if the engine runs in a virtual machine or on another
+ * host, and if Labrys runs in a container. Files that the engine cannot see are therefore sent to it.
  */
+import { addAbortListener } from 'node:events';
+import { createReadStream, existsSync, readFileSync, type Stats } from 'node:fs';
+import { lstat, readdir, readlink } from 'node:fs/promises';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
+import { pack, type Pack } from 'tar-stream';
+import { EnvironmentError } from '../../../errors.ts';
+import { eachOf } from '../../cluster.ts';
+import { identityAt, identityOf, readFileOf } from '../../processes.ts';
+import type { ContainerAgent } from '../agent/agent.ts';
+import { unescaped, type Model } from './model.ts';
+import { bindSources, pathsToCopy, requiredSources, type Copies } from './mounts.ts';
+
+/** The path at which the agent mounts the volume that holds the copies. */
+export const FILES_IN_AGENT = '/files';
+const MAX_GB = 2;
+const TOO_LARGE = `that is more than ${MAX_GB} GB`;
+/** A shell script that copies its first argument to its second. */
 const COPY = `
-[ "$(du -sk /from | cut -f1)" -lt ${MAX_GB * 2 ** 20} ] || exit 100
-for i; do if [ -e /from/$i ]; then cp -a /from/$i /to/$i; else mkdir /to/$i; fi || exit; done`;
+[ "$(du -sk "$1" | cut -f1)" -lt ${MAX_GB * 2 ** 20} ] || { echo '${TOO_LARGE}' >&2; exit 1; }
+cp -a "$1" "$2"`;
 
 /**
- * Copies files and directories into a new volume, preserving their owners and modes. A path that does not exist becomes
- * an empty directory, just as the engine would create one. Returns a map from each original path to the path of its
- * copy on the engine's machine.
+ * Copies the paths that {@link pathsToCopy} selects into a volume, preserving their owners and modes. A path that exists
+ * on neither machine becomes an empty directory, just as the engine would create one.
+ *
+ * @param volume The volume's path on the engine's machine.
+ * @throws EnvironmentError if a path cannot be read, is too large, or is missing although it must exist.
  */
 export async function copyFiles(
-  { docker }: Engine,
-  paths: readonly string[],
+  machine: ContainerAgent,
+  model: Model,
   volume: string,
-  labels: Readonly<Record<string, string>>,
   signal: AbortSignal,
-): Promise<ReadonlyMap<string, string>> {
-  if (paths.length === 0) return new Map();
-  const originals = paths
-    .map((path, i) => ({
-      Type: 'bind' as const,
-      Source: unescaped(path),
-      Target: `/from/${i}`,
-      ReadOnly: true,
-    }))
-    .filter(({ Source }) => existsSync(Source));
-  const failure = `cannot copy ${paths.map(unescaped).join(', ')} for the test`;
-  try {
-    await docker.createVolume({ Name: volume, Labels: labels });
-    const container = await docker.createContainer({
-      Image: AGENT_IMAGE,
-      Cmd: ['sh', '-c', COPY, 'copy', ...paths.map((_, i) => String(i))],
-      WorkingDir: '/from',
-      Labels: labels,
-      Tty: true,
-      HostConfig: {
-        NetworkMode: 'none',
-        LogConfig: { Type: 'json-file', Config: {} },
-        Mounts: [...originals, { Type: 'volume', Source: volume, Target: '/to' }],
-      },
+): Promise<Copies> {
+  const sources = bindSources(model);
+  if (sources.length === 0) return new Map();
+  const root = `/proc/${await machine.enginePid()}/root`;
+  // A path that exists only on the engine's machine means what it means to `docker compose up`.
+  const isShared = async (source: string): Promise<boolean> => {
+    const path = unescaped(source);
+    const [here, there] = [identityOf(path), await identityAt(machine.agent, root + path)];
+    return there !== undefined && (here === undefined || (here === there && !hasMountsBelow(path)));
+  };
+  const shared = new Set(
+    (await eachOf(sources, async (path) => ((await isShared(path)) ? [path] : []))).flat(),
+  );
+  const missing = requiredSources(model).find((path) => !shared.has(path) && !existsSync(unescaped(path)));
+  if (missing !== undefined)
+    throw new EnvironmentError(`the compose file mounts ${unescaped(missing)}, which does not exist`, {
+      hint: 'Create it, or correct the path.',
     });
-    await container.start();
-    const { StatusCode: code } = (await container.wait({ abortSignal: signal })) as { StatusCode: number };
-    if (code !== 0) {
-      const output = String(await container.logs({ stdout: true, stderr: true, tail: 5 })).trim();
-      throw new EnvironmentError(`${failure}: ${code === 100 ? `that is more than ${MAX_GB} GB` : output}`, {
-        hint: 'Containers get a copy of every mount that they could change. Mount it read-only (`:ro`), or use a named volume, which starts empty.',
+  const paths = pathsToCopy(model, shared);
+  for (const [i, path] of paths.entries()) {
+    const [from, to] = [unescaped(path), `${FILES_IN_AGENT}/${i}`];
+    try {
+      if (shared.has(path)) await run(machine, ['sh', '-c', COPY, 'copy', root + from, to], signal);
+      else if (existsSync(from)) await send(machine, from, String(i), signal);
+      else await run(machine, ['mkdir', to], signal);
+    } catch (cause) {
+      signal.throwIfAborted();
+      throw new EnvironmentError(`cannot copy ${from} for the test: ${(cause as Error).message}`, {
+        cause,
+        hint: shared.has(path)
+          ? 'Containers get a copy of every mount that they could change. Mount it read-only (`:ro`), or use a named volume, which starts empty.'
+          : 'The engine cannot see the files of this machine, so Labrys must send them. Mount only the readable files that the service needs, add them to its image, or use a named volume, which starts empty.',
       });
     }
-    await removeContainer(docker, container.id);
-    const { Mountpoint } = await docker.getVolume(volume).inspect();
-    return new Map(paths.map((path, i) => [path, `${Mountpoint}/${i}`]));
-  } catch (cause) {
-    throw dockerError(failure, cause);
   }
+  return new Map(paths.map((path, i) => [path, `${volume}/${i}`]));
+}
+
+/**
+ * Returns true if another file system is mounted inside a directory. The engine may then see other files there, even
+ * though it sees the same directory.
+ */
+function hasMountsBelow(path: string): boolean {
+  // The table of mounts writes white space and backslashes as octal escapes.
+  const written = path.replaceAll(
+    /[ \t\n\\]/g,
+    (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, '0')}`,
+  );
+  const lines = readFileSync('/proc/self/mountinfo', 'utf8').split('\n');
+  return lines.some((line) => line.split(' ')[4]?.startsWith(`${written}/`));
+}
+
+/** Runs a command in the agent's container, and rejects with its error output if it fails. */
+async function run(
+  machine: ContainerAgent,
+  command: readonly string[],
+  signal: AbortSignal,
+  input?: Pack,
+): Promise<void> {
+  const program = await machine.start(command);
+  using _ = addAbortListener(signal, () => program.close());
+  input?.on('error', () => program.close()).pipe(program.stdin as never);
+  program.stdout.resume();
+  const [errors, code] = await Promise.all([text(program.stderr), program.ended]);
+  program.close();
+  if (code !== 0) throw new Error(errors.trim().split('\n')[0] || `${command[0]} was interrupted`);
+}
+
+/** Sends a file or a directory to the agent's container, where it gets the given name. */
+async function send(machine: ContainerAgent, path: string, name: string, signal: AbortSignal): Promise<void> {
+  const [uidOf, gidOf] = [await idMap(machine, 'uid_map'), await idMap(machine, 'gid_map')];
+  const archive = pack();
+  let total = 0;
+  const add = async (from: string, as: string): Promise<void> => {
+    const found = await lstat(from);
+    const { mtime, size } = found;
+    const header = { name: as, mtime, mode: modeOf(found), uid: uidOf(found.uid), gid: gidOf(found.gid) };
+    if (found.isSymbolicLink()) archive.entry({ ...header, type: 'symlink', linkname: await readlink(from) });
+    else if (found.isDirectory()) {
+      archive.entry({ ...header, type: 'directory' });
+      for (const entry of await readdir(from)) await add(join(from, entry), `${as}/${entry}`);
+    } else if (found.isFIFO()) archive.entry({ ...header, type: 'fifo' });
+    else if (found.isFile()) {
+      if ((total += size) > MAX_GB * 2 ** 30) throw new Error(TOO_LARGE);
+      // A file may grow in the meantime, as the run's own log does if the results are inside the directory.
+      if (size === 0) archive.entry(header, '');
+      else
+        await pipeline(createReadStream(from, { end: size - 1 }), archive.entry({ ...header, size }), {
+          signal,
+        });
+    }
+  };
+  const packed = add(path, name).then(() => archive.finalize());
+  const extract = ['tar', '--extract', '--numeric-owner', '--preserve-permissions', '-C', FILES_IN_AGENT];
+  try {
+    await Promise.all([packed, run(machine, extract, signal, archive)]);
+  } finally {
+    archive.destroy();
+  }
+}
+
+/**
+ * Returns the permissions that a file has in a container. On macOS and Windows, Docker Desktop lets every user of a
+ * container write to a shared directory, and Windows does not record whether a file is executable.
+ */
+function modeOf(found: Stats): number {
+  if (process.platform !== 'linux' && found.isDirectory()) return 0o777;
+  return process.platform === 'win32' ? 0o755 : found.mode & 0o7777;
+}
+
+/**
+ * Returns a function that translates a user or group ID of this machine to the ID that it has in the engine's
+ * containers. For example, a rootless engine shows its user's files as root's. An ID that has no counterpart becomes 0.
+ */
+async function idMap(machine: ContainerAgent, file: string): Promise<(id: number) => number> {
+  const lines = (await readFileOf(machine.agent, 'self', `/proc/self/${file}`)).trim().split('\n');
+  const ranges = lines.map((line) => line.trim().split(/\s+/).map(Number) as [number, number, number]);
+  return (id) => {
+    const range = ranges.find(([, outside, count]) => id >= outside && id < outside + count);
+    return range ? range[0] + id - range[1] : 0;
+  };
 }

@@ -10,8 +10,8 @@ import type Docker from 'dockerode';
 import type { ClusterSpec, NodeDisk } from '../../../runtime.ts';
 import { eachOf } from '../../cluster.ts';
 import { diskDataIn, mountDisk } from '../../disk.ts';
-import type { Machine } from '../../machine.ts';
-import { encode, readFileOf } from '../../processes.ts';
+import { encode } from '../../processes.ts';
+import type { ContainerAgent } from '../agent/agent.ts';
 import { imageVolumes } from './image-volumes.ts';
 import { escaped, type Model, type Mount, type ComposeService } from './model.ts';
 import { emptyCopies, type Copies } from './mounts.ts';
@@ -47,9 +47,7 @@ export interface DisksRequest extends Pick<ClusterSpec, 'nodes' | 'log'> {
   /** The test's private copy of the Compose project. */
   readonly copy: Model;
   readonly labels: Readonly<Record<string, string>>;
-  readonly machine: Machine;
-  /** The name of the agent's container. */
-  readonly agent: string;
+  readonly machine: ContainerAgent;
   readonly copies: Copies;
 }
 
@@ -68,7 +66,7 @@ export async function mountDisks(
   resources: AsyncDisposableStack,
 ): Promise<ProjectDisks> {
   const { docker, copy, labels, machine, nodes, log } = request;
-  const container = { id: '', pid: await processBesideEngine(request), started: 0 };
+  const container = { id: '', pid: await machine.enginePid(), started: 0 };
   const [mounts, data] = await eachOf(volumeNames(copy.name), (name) => docker.getVolume(name).inspect());
   const makeFolder = (path: string) => machine.agent.request('make-folder', container.pid, encode(path));
   const emptyFolders = emptyCopies(request.copies);
@@ -107,16 +105,6 @@ export async function mountDisks(
     return { ...version, services, volumes: { ...version.volumes, ...Object.fromEntries(definitions) } };
   };
   return { byNode: new Map(disks.map(({ name, disk }) => [name, disk])), withVolumes };
-}
-
-/**
- * Returns the ID of a process that is in the container engine's mount namespace, where the engine looks for volumes. We
- * use the parent of the agent container's first process.
- */
-async function processBesideEngine({ docker, machine, agent }: DisksRequest): Promise<number> {
-  const { State } = await docker.getContainer(agent).inspect();
-  const status = await readFileOf(machine.agent, 'self', `/proc/${State.Pid}/status`);
-  return Number(/^PPid:\s*(\d+)/m.exec(status)?.[1]);
 }
 
 /**

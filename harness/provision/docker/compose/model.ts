@@ -16,6 +16,7 @@ export interface Model {
   readonly networks?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   readonly volumes?: Readonly<Record<string, Readonly<Record<string, unknown>>>>;
   readonly secrets?: Readonly<Record<string, { readonly file?: string; readonly environment?: string }>>;
+  readonly configs?: Model['secrets'];
 }
 
 export interface ComposeService {
@@ -26,7 +27,10 @@ export interface ComposeService {
   readonly environment?: Readonly<Record<string, string | null>>;
   readonly container_name?: string;
   readonly depends_on?: Readonly<Record<string, { readonly condition: string }>>;
-  readonly deploy?: { readonly replicas?: number };
+  readonly deploy?: {
+    readonly replicas?: number;
+    readonly resources?: { readonly limits?: Readonly<Record<string, unknown>> };
+  };
   readonly scale?: number;
   readonly ports?: readonly {
     readonly target: number;
@@ -42,6 +46,7 @@ export interface ComposeService {
     Record<string, { readonly aliases?: readonly string[]; readonly ipv4_address?: string } | null>
   >;
   readonly secrets?: readonly { readonly source: string; readonly target?: string }[];
+  readonly configs?: ComposeService['secrets'];
   readonly sysctls?: Readonly<Record<string, string>>;
   readonly tmpfs?: string | readonly string[];
   readonly volumes?: readonly Mount[];
@@ -54,6 +59,7 @@ export interface Mount {
   readonly source?: string;
   readonly target: string;
   readonly read_only?: boolean;
+  readonly bind?: { readonly create_host_path?: boolean };
 }
 
 /**

@@ -15,19 +15,50 @@ const BELOW_RUN = /^(\/var)?\/run\//;
 /** Maps each path from {@link pathsToCopy} to the path of its copy on the engine's machine. */
 export type Copies = ReadonlyMap<string, string>;
 
-const bindsOf = ({ services }: Model): readonly Mount[] =>
-  Object.values(services).flatMap(({ volumes = [] }) => volumes.filter(({ type }) => type === 'bind'));
+/** The sections of a Compose file whose entries are mounted like read-only bind mounts if they name a file. */
+const FILE_SECTIONS = ['configs', 'secrets'] as const;
+
+/** Returns the project's bind mounts, including those that Compose creates for the configs and secrets in use. */
+function bindsOf(model: Model): readonly Mount[] {
+  return Object.values(model.services).flatMap((service) => [
+    ...(service.volumes ?? []).filter(({ type }) => type === 'bind'),
+    ...FILE_SECTIONS.flatMap((section) =>
+      (service[section] ?? []).flatMap(({ source }) => mountOf(model[section]?.[source]?.file) ?? []),
+    ),
+  ]);
+}
+
+const mountOf = (file: string | undefined): Mount | undefined =>
+  file === undefined
+    ? undefined
+    : { type: 'bind', source: file, target: '', read_only: true, bind: { create_host_path: false } };
+
+/** Returns the bind mounts of the user's own files, with the symbolic links in their sources resolved. */
+const ownBindsOf = (model: Model): readonly (Mount & { readonly path: string })[] =>
+  bindsOf(model).flatMap(({ source = '', ...mount }) =>
+    OF_MACHINE.test(source) || isSocket(source) ? [] : { ...mount, source, path: resolved(source) },
+  );
+
+/** Returns the paths of the user's files that the project mounts. */
+export const bindSources = (model: Model): readonly string[] => [
+  ...new Set(ownBindsOf(model).map(({ path }) => path)),
+];
+
+/** Returns the {@link bindSources} for which an empty directory must not be created if they are missing. */
+export const requiredSources = (model: Model): readonly string[] =>
+  ownBindsOf(model).flatMap(({ path, bind }) => (bind?.create_host_path === false ? path : []));
 
 /**
- * Returns the bind-mounted paths that must be copied to protect the user's files. A path is copied if a container could
- * modify it, or if it is missing, because the container engine would then create it. No path in the result is inside
+ * Returns the {@link bindSources} that must be copied. A path is copied if a container could modify it, or if the
+ * engine does not see it, because the engine would then create an empty directory. No path in the result is inside
  * another.
+ *
+ * @param shared The paths at which the engine sees the user's files.
  */
-export function pathsToCopy(model: Model): readonly string[] {
-  const paths = bindsOf(model).flatMap(({ source = '', read_only }) => {
-    if (OF_MACHINE.test(source) || isSocket(source)) return [];
-    return read_only && existsSync(unescaped(source)) && !BELOW_RUN.test(source) ? [] : resolved(source);
-  });
+export function pathsToCopy(model: Model, shared: ReadonlySet<string>): readonly string[] {
+  const paths = ownBindsOf(model).flatMap(({ source = '', path, read_only }) =>
+    read_only && shared.has(path) && !BELOW_RUN.test(source) ? [] : path,
+  );
   return [...new Set(paths)].filter((path) => !paths.some((other) => other !== path && isBelow(path, other)));
 }
 
@@ -61,8 +92,22 @@ export function privateMount(mount: Mount, copies: Copies): Mount {
   if (type !== 'bind') return mount;
   const path = resolved(source);
   const [original, copy] = [...copies].find(([folder]) => isBelow(path, folder)) ?? [];
-  if (original === undefined) return { ...mount, read_only: true };
+  if (original === undefined)
+    return { ...mount, ...(!OF_MACHINE.test(source) && { source: path }), read_only: true };
   return { ...mount, source: `${copy}${path.slice(original.length).replaceAll('\\', '/')}` };
+}
+
+/** Returns the sections `configs` and `secrets` of a project, in which each file is replaced by its copy, if any. */
+export function privateFiles(model: Model, copies: Copies): Pick<Model, 'configs' | 'secrets'> {
+  const rewrite = (section: Model['secrets']): Model['secrets'] =>
+    section &&
+    Object.fromEntries(
+      Object.entries(section).map(([name, entry]) => {
+        const mount = mountOf(entry.file);
+        return [name, mount ? { ...entry, file: privateMount(mount, copies).source } : entry];
+      }),
+    );
+  return { configs: rewrite(model.configs), secrets: rewrite(model.secrets) };
 }
 
 /**

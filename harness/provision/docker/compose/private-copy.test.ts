@@ -1,10 +1,10 @@
-import { mkdirSync, mkdtempDisposableSync, realpathSync, symlinkSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempDisposableSync, realpathSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Model, Mount, ComposeService } from './model.ts';
-import { pathsToCopy } from './mounts.ts';
-import { buildsOf, privateCopy, requireSeparable } from './private-copy.ts';
+import { bindSources, pathsToCopy } from './mounts.ts';
+import { buildsOf, privateCopy, requireLimits, requireSeparable } from './private-copy.ts';
 
 const project = (services: Model['services'], rest: Partial<Model> = {}): Model => ({
   name: 'shop',
@@ -13,7 +13,8 @@ const project = (services: Model['services'], rest: Partial<Model> = {}): Model 
 });
 const labels = { 'labrys.run': 'r' };
 const copyOf = (model: Model, nodes: readonly string[] = []): Model => {
-  const copies = new Map(pathsToCopy(model).map((path, i) => [path, `/copy/${i}`]));
+  const shared = new Set(bindSources(model).filter((path) => existsSync(path)));
+  const copies = new Map(pathsToCopy(model, shared).map((path, i) => [path, `/copy/${i}`]));
   return privateCopy(model, { project: 'test', nodes, labels, copies });
 };
 const mounted = (...volumes: readonly Mount[]) =>
@@ -55,6 +56,31 @@ test('writable directories are copied, also those behind symbolic links and thos
     [at('docs'), true],
   ]);
 });
+
+test('read-only mounts, configs and secrets are copied only if the engine cannot see them', () => {
+  const db = { volumes: [bind('/no/conf', true)], configs: [{ source: 'a' }], secrets: [{ source: 'b' }] };
+  const model = project(
+    { db },
+    { configs: { a: { file: '/no/a' } }, secrets: { b: { file: '/no/conf/b' }, unused: { file: '/no/c' } } },
+  );
+  expect(pathsToCopy(model, new Set(bindSources(model)))).toEqual([]);
+  expect(pathsToCopy(model, new Set())).toEqual(['/no/conf', '/no/a']);
+  expect(copyOf(model)).toMatchObject({
+    services: { db: { volumes: [bind('/copy/0', true)] } },
+    configs: { a: { file: '/copy/1' } },
+    secrets: { b: { file: '/copy/0/b' } },
+  });
+});
+
+test.each<ComposeService>([{ mem_limit: '100' }, { deploy: { resources: { limits: { memory: '100' } } } }])(
+  'the limit in %j is rejected only if the engine would ignore it',
+  (db) => {
+    const check = (info: Record<string, boolean>) => () =>
+      requireLimits(project({ db }), { product: 'Docker', version: '28', isRootless: true, info });
+    expect(check({ MemoryLimit: false })).toThrow(/db has the limit `mem/);
+    expect(check({ MemoryLimit: true, CpuCfsQuota: false })).not.toThrow();
+  },
+);
 
 test('containers get no socket of the machine, and its directories only read-only', () => {
   expect(

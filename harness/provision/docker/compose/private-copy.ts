@@ -2,12 +2,13 @@
  * Rewrites a Compose project so that the test's copy shares no names, ports, networks, volumes, writable files or built
  * images with the user's own project.
  */
-import { UsageError } from '../../../errors.ts';
+import { EnvironmentError, UsageError } from '../../../errors.ts';
 import { sha256 } from '../../../support/sha256.ts';
 import { AGENT_IMAGE } from '../agent/agent.ts';
+import type { EngineFacts } from '../engine/describe-engine.ts';
 import { NODE } from '../engine/labels.ts';
 import { hasOwnAddress, nodesOf, unescaped, type Model, type ComposeService } from './model.ts';
-import { pathsToCopy, privateMount, socketsOf, type Copies } from './mounts.ts';
+import { privateFiles, privateMount, socketsOf, type Copies } from './mounts.ts';
 
 /** Matches the paths of storage devices. */
 const DISK = /^\/dev\/(sd|hd|x?vd|nvme|mmcblk|md|dm-|loop\d|nbd|rbd|zd|zvol|mapper|disk)/;
@@ -90,6 +91,34 @@ export function requireSeparable({ services, networks = {} }: Model): void {
 }
 
 /**
+ * The resource limits of a service. Each has a name under the service itself, perhaps another under
+ * `deploy.resources.limits`, and a field of `docker info` that says whether the engine can enforce it.
+ */
+const LIMITS = [
+  ['mem_limit', 'memory', 'MemoryLimit'],
+  ['cpus', 'cpus', 'CpuCfsQuota'],
+  ['cpu_quota', '', 'CpuCfsQuota'],
+  ['cpuset', '', 'CPUSet'],
+  ['pids_limit', 'pids', 'PidsLimit'],
+] as const;
+
+/**
+ * Throws an {@link EnvironmentError} if a service has a resource limit that the engine cannot enforce. Docker would
+ * ignore the limit with only a warning. Podman refuses to start such a service, and its `docker info` is not reliable.
+ */
+export function requireLimits({ services }: Model, { product, info }: EngineFacts): void {
+  for (const [name, service] of product === 'Docker' ? Object.entries(services) : [])
+    for (const [setting, deployed, field] of LIMITS)
+      if (info[field] === false && (service[setting] || service.deploy?.resources?.limits?.[deployed]))
+        throw new EnvironmentError(
+          `the service ${name} has the limit \`${service[setting] ? setting : deployed}\`, which this engine would ignore`,
+          {
+            hint: 'Give the engine that control group (see the warnings of `docker info`), or remove the limit for the test.',
+          },
+        );
+}
+
+/**
  * Returns the services that Compose must build. If several services have the same image, only one of them is included.
  * Each image is named after a hash of its `build` section, so that the next test can reuse the image's layers and the
  * user's own image is not overwritten.
@@ -126,7 +155,7 @@ export function imageIn({ name: project, services }: Model, service: ComposeServ
  * Describes how the test's setup differs from a plain `docker compose up`. It returns one sentence for each difference
  * that might surprise the user.
  */
-export function differencesOf(model: Model): readonly string[] {
+export function differencesOf(model: Model, copies: Copies): readonly string[] {
   const volumes = Object.entries(model.volumes ?? {}).filter(
     ([, one]) => one['external'] || one['driver_opts'],
   );
@@ -134,7 +163,7 @@ export function differencesOf(model: Model): readonly string[] {
   return [
     ...volumes.map(([name]) => `the volume ${name} is replaced by an empty one`),
     ...networks.map(([name]) => `the external network ${name} is replaced by a new one`),
-    ...pathsToCopy(model).map((path) => `the containers get a copy of ${unescaped(path)}`),
+    ...[...copies.keys()].map((path) => `the containers get a copy of ${unescaped(path)}`),
     ...socketsOf(model).map((path) => `${path} is not mounted`),
   ];
 }
@@ -178,6 +207,7 @@ export function privateCopy(model: Model, request: CopyRequest): Model {
   };
   return {
     ...model,
+    ...privateFiles(model, request.copies),
     name: project,
     services,
     networks: mapValues(networks, (one, name) => ({
@@ -187,6 +217,16 @@ export function privateCopy(model: Model, request: CopyRequest): Model {
     })),
     volumes: mapValues(model.volumes ?? {}, () => ({ labels })),
   };
+}
+
+/** Returns the networks of a project, and gives one of the `free` subnets to each network that does not specify one. */
+export function withSubnets({ networks = {} }: Model, free: readonly string[]): Model['networks'] {
+  const subnets = free.values();
+  return mapValues(networks, (one) =>
+    (one['ipam'] as { config?: unknown } | undefined)?.config
+      ? one
+      : { ...one, ipam: { config: [{ subnet: subnets.next().value }] } },
+  );
 }
 
 /**

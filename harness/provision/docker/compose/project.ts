@@ -10,21 +10,31 @@ import { nodeFolder } from '../../output.ts';
 import { inContainer, type Sandbox } from '../../sandbox.ts';
 import { enterContainer } from '../../processes.ts';
 import { agentImage, startContainerAgent } from '../agent/agent.ts';
-import { clientsOnEngine, dockerRuntime } from '../docker.ts';
+import { dockerRuntime } from '../docker.ts';
+import { describeEngine } from '../engine/describe-engine.ts';
 import { connect, type Engine } from '../engine/engine.ts';
 import { labelsOf } from '../engine/labels.ts';
 import { removeRun } from '../engine/remove.ts';
 import { imageId } from '../image/base-image.ts';
 import { describeImage } from '../image/describe-image.ts';
 import { ensureImage } from '../image/image.ts';
-import { hasBridgeOf } from '../network/bridge-network.ts';
+import { freeSubnets } from '../network/bridge-network.ts';
+import { clientsOnEngine } from '../network/clients.ts';
 import { folderOf, IN_AGENT, withAssertionFolders } from './assertions.ts';
-import { copyFiles } from './copy-files.ts';
+import { copyFiles, FILES_IN_AGENT } from './copy-files.ts';
 import { createDiskVolumes, mountDisks } from './disks.ts';
 import { awaitedIn, healthWatch, whileWatching } from './health-watch.ts';
 import { escaped, nodesOf, unescaped, type Model } from './model.ts';
-import { pathsToCopy } from './mounts.ts';
-import { buildsOf, differencesOf, holderOf, imageIn, privateCopy, PROBE_NETWORK } from './private-copy.ts';
+import {
+  buildsOf,
+  differencesOf,
+  holderOf,
+  imageIn,
+  privateCopy,
+  PROBE_NETWORK,
+  requireLimits,
+  withSubnets,
+} from './private-copy.ts';
 import { compose, ComposeFailure } from './program.ts';
 import { ServiceContainer } from './service-container.ts';
 import { servicesOf } from './services.ts';
@@ -63,6 +73,8 @@ const START_TIMEOUT_MS = 600_000;
  */
 const JOB_TIMEOUT_MS = 60_000;
 const LAST_REQUESTS_MS = 1000;
+/** Matches the errors of Docker and Podman when all the subnets that they would choose are in use or have a route. */
+const NO_SUBNET = /non-overlapping IPv4 address pool|fully subnetted|could not find free subnet/;
 
 /** A Compose project that has been parsed, together with the role that each service has in the test. */
 export interface Project {
@@ -120,12 +132,16 @@ async function findSandboxes(
   const { run, log, failingDisks } = spec;
   const engine = await findEngine();
   const { docker } = engine;
+  const facts = await describeEngine(docker);
+  requireLimits(model, facts);
   // The project directory contains `.env`, from which secrets and configs may take their values.
   const folder = ['--project-directory', dirname(resolve(file))];
   const runCompose: Run = (input, words, limit = signal) =>
     compose(['-p', input.name, ...folder, '-f', '-', ...words], {
       input: JSON.stringify(input),
       engine: engine.url,
+      // Podman has a builder of its own. With Buildx, Compose would instead download BuildKit and run it in a container.
+      variables: facts.product === 'Podman' ? { DOCKER_BUILDKIT: '0', COMPOSE_BAKE: 'false' } : {},
       signal: limit,
     });
   const services = new Map<string, ServiceContainer>();
@@ -150,8 +166,19 @@ async function findSandboxes(
 
   // Keep the project name short, because container names are also used as DNS names.
   const [project, labels] = [`labrys-${randomBytes(4).toString('hex')}`, labelsOf(run)];
-  for (const progress of differencesOf(model)) log({ progress });
-  const copies = await copyFiles(engine, pathsToCopy(model), `${project}-files`, labels, signal);
+  const [ofAssertions, ofFiles] = [`${project}-assertions`, `${project}-files`];
+  for (const Name of [ofAssertions, ofFiles]) await docker.createVolume({ Name, Labels: labels });
+  const pathOf = async (volume: string): Promise<string> =>
+    (await docker.getVolume(volume).inspect()).Mountpoint;
+  const machine = resources.use(
+    await startContainerAgent(engine, run, log, failingDisks, `${project}-labrys-agent`, [
+      { Type: 'volume', Source: ofAssertions, Target: IN_AGENT },
+      { Type: 'volume', Source: ofFiles, Target: FILES_IN_AGENT },
+      ...(failingDisks ? await createDiskVolumes(docker, project, labels) : []),
+    ]),
+  );
+  const copies = await copyFiles(machine, model, await pathOf(ofFiles), signal);
+  for (const progress of differencesOf(model, copies)) log({ progress });
   const copy = privateCopy(model, { project, nodes: [...nodes, ...bystanders, ...callers], labels, copies });
   const containersFor = (names: readonly string[]): readonly string[] =>
     names.flatMap((name) => nodesOf(model, name));
@@ -160,29 +187,29 @@ async function findSandboxes(
   for (const name of releases?.nodes ?? [])
     if (releases?.old.services[name]?.volumes?.length === 0)
       log({ progress: `${name} has no volume, so an upgrade discards the files it has written` });
-  const volume = `${project}-assertions`;
-  await docker.createVolume({ Name: volume, Labels: labels });
-  const agent = `${project}-labrys-agent`;
-  const machine = resources.use(
-    await startContainerAgent(engine, run, log, failingDisks, agent, [
-      { Type: 'volume', Source: volume, Target: IN_AGENT },
-      ...(failingDisks ? await createDiskVolumes(docker, project, labels) : []),
-    ]),
-  );
   const disks = failingDisks
-    ? await mountDisks({ docker, copy, copies, labels, machine, agent, nodes: spec.nodes, log }, resources)
+    ? await mountDisks({ docker, copy, copies, labels, machine, nodes: spec.nodes, log }, resources)
     : undefined;
   const holders = new Set(linked.map(holderOf));
   const writers = Object.keys(copy.services).filter((name) => !holders.has(name));
   for (const name of writers)
     await assertions.add(name, machine.agent, 'self', `${IN_AGENT}/${folderOf(name)}`);
-  const { Mountpoint } = await docker.getVolume(volume).inspect();
-  const up = (version: Model, words: readonly string[], limit = signal): Promise<string> =>
-    runCompose(
-      withAssertionFolders(disks?.withVolumes(version) ?? version, writers, Mountpoint),
-      ['up', '--detach', ...words],
-      limit,
-    );
+  const assertionsPath = await pathOf(ofAssertions);
+  let { networks } = copy;
+  const complete = (version: Model): Model => ({
+    ...withAssertionFolders(disks?.withVolumes(version) ?? version, writers, assertionsPath),
+    networks,
+  });
+  const up = async (version: Model, words: readonly string[], limit = signal): Promise<string> => {
+    const attempt = () => runCompose(complete(version), ['up', '--detach', ...words], limit);
+    return await attempt().catch(async (error: unknown) => {
+      if (!NO_SUBNET.test(onlyComposeFailure(error).message)) throw error;
+      log({ progress: 'the engine has no free subnet, perhaps because of a VPN, so Labrys chooses one' });
+      await runCompose(complete(version), ['down'], limit);
+      networks = withSubnets(copy, await freeSubnets(docker, project));
+      return await attempt();
+    });
+  };
   const others = Object.keys(model.services).filter((name) => !nodes.includes(name));
   log({
     message: 'compose up',
@@ -190,7 +217,7 @@ async function findSandboxes(
     progress: `starting the nodes ${spec.nodes.join(', ')}${others.length > 0 ? ` and the other services ${others.join(', ')}` : ''}`,
   });
   const findServices = async (): ReturnType<typeof containersOf> => {
-    const found = await containersOf(docker, project);
+    const found = await containersOf(docker, project, isCreating);
     for (const [name, { Id }] of found)
       if (!holders.has(name) && !services.has(name))
         services.set(
@@ -224,17 +251,24 @@ async function findSandboxes(
     isCreating = false;
     return ((await containersOf(docker, project)).get(name) as Docker.ContainerInfo).Id;
   };
-  const endpointsOf = (name: string): readonly Docker.NetworkInfo[] =>
-    Object.entries((containers.get(holderOf(name)) as Docker.ContainerInfo).NetworkSettings.Networks)
-      .toSorted(([a], [b]) => Number(a.endsWith(PROBE_NETWORK)) - Number(b.endsWith(PROBE_NETWORK)))
-      .map(([, endpoint]) => endpoint);
-  const networks = [...new Set(linked.flatMap(endpointsOf).map(({ NetworkID }) => NetworkID))];
-  const gateways = (await eachOf(networks, (id) => gatewaysOf(docker, id))).flat();
-  const hasRoute = networks.every(hasBridgeOf);
-  const { clients, relay } = await clientsOnEngine(machine, { gateways, hasRoute }, resources);
+  const endpointsOf = (name: string): readonly (readonly [string, Docker.NetworkInfo])[] =>
+    Object.entries((containers.get(holderOf(name)) ?? containers.get(name))?.NetworkSettings.Networks ?? {})
+      .filter(([, { IPAddress, GlobalIPv6Address }]) => IPAddress || GlobalIPv6Address)
+      .toSorted(([a], [b]) => Number(a.endsWith(PROBE_NETWORK)) - Number(b.endsWith(PROBE_NETWORK)));
+  const networksOf = (name: string): readonly string[] => endpointsOf(name).map(([network]) => network);
+  const members = [...services.keys()].flatMap((name) =>
+    endpointsOf(name).map(([network, { IPAddress }]) => ({ name, network, addresses: [IPAddress] })),
+  );
+  const byNetwork = Map.groupBy(members, ({ network }) => network);
+  // Services connect to Labrys on the network that most of them share, so its members come first.
+  const peers = [...byNetwork.values()].toSorted((a, b) => b.length - a.length).flat();
+  const { clientsOn, relay } = await clientsOnEngine(engine, machine, [...byNetwork.keys()], resources);
   const sandboxes = await eachOf(linked, async (name): Promise<Sandbox> => {
     const service = services.get(name) as ServiceContainer;
-    const endpoints = endpointsOf(name);
+    const holder = await docker
+      .getContainer((containers.get(holderOf(name)) as Docker.ContainerInfo).Id)
+      .inspect();
+    const endpoints = endpointsOf(name).map(([, endpoint]) => endpoint);
     const addresses = [
       ...endpoints.map((one) => one.IPAddress),
       ...endpoints.map((one) => one.GlobalIPv6Address),
@@ -242,14 +276,10 @@ async function findSandboxes(
     return {
       name,
       machine,
-      clients,
+      clients: clientsOn(networksOf(name)),
       relay,
       addresses: addresses.filter(Boolean),
-      container: await enterContainer(
-        machine.agent,
-        name,
-        (containers.get(holderOf(name)) as Docker.ContainerInfo).Id,
-      ),
+      container: await enterContainer(machine.agent, name, { id: holder.Id, pid: holder.State.Pid }),
       ports: portsOf(name),
       folders: inContainer,
       start: service.start,
@@ -272,10 +302,11 @@ async function findSandboxes(
     machine,
     addresses: ofCallers.flatMap(({ addresses }) => addresses),
   };
-  const withClients = ends.map((sandbox) => ({ ...sandbox, clients: inContainers ?? clients }));
+  const withClients = ends.map((sandbox) => ({ ...sandbox, clients: inContainers ?? sandbox.clients }));
   return {
     sandboxes: withClients.slice(0, spec.nodes.length),
     bystanders: withClients.slice(spec.nodes.length),
+    peers,
     services: await servicesOf({ model, containers, services, namedPorts: spec.ports, relay }),
   };
 }
@@ -315,8 +346,11 @@ async function provideImages(
   // Compose writes the project name into each image that it builds, so use the same name in all runs.
   await run({ ...model, name: 'labrys', services: withDockerfiles(builds, folder) }, ['build']).catch(
     (error: unknown) => {
-      throw new EnvironmentError(`Compose cannot build ${names}:\n  ${onlyComposeFailure(error).message}`, {
-        hint: 'Run `docker compose build` to see the full output.',
+      const { message } = onlyComposeFailure(error);
+      throw new EnvironmentError(`Compose cannot build ${names}:\n  ${message}`, {
+        hint: /requires (BuildKit|buildx)/i.test(message)
+          ? 'Compose uses BuildKit through Buildx. Install a current version (the package docker-buildx or docker-buildx-plugin).'
+          : 'Run `docker compose build` to see the full output.',
       });
     },
   );
@@ -341,32 +375,26 @@ function withDockerfiles(services: Model['services'], folder: string): Model['se
 /**
  * Returns a project's containers, keyed by service name. For every replica after the first, the replica's number is
  * appended to the name.
+ *
+ * @param isCreating Whether Compose may still be creating containers. Those that have not started yet are then omitted,
+ * because Docker lists a container before it can find that container by its ID.
  */
-async function containersOf(
+export async function containersOf(
   docker: Docker,
   project: string,
+  isCreating = false,
 ): Promise<ReadonlyMap<string, Docker.ContainerInfo>> {
   const filters = { label: [`com.docker.compose.project=${project}`] };
+  const all = await docker.listContainers({ all: true, filters });
   return new Map(
-    (await docker.listContainers({ all: true, filters })).map((container) => {
-      const [service, number] = ['service', 'container-number'].map(
-        (key) => container.Labels[`com.docker.compose.${key}`],
-      );
-      return [number === '1' ? `${service}` : `${service}-${number}`, container];
-    }),
-  );
-}
-
-/**
- * Returns the gateway addresses of a network. These are the addresses of the container engine's machine. If the engine
- * does not report a gateway, the first host address of the subnet is assumed.
- */
-async function gatewaysOf(docker: Docker, id: string): Promise<readonly string[]> {
-  const { IPAM } = await docker.getNetwork(id).inspect();
-  return (IPAM?.Config ?? []).map(
-    ({ Subnet = '', Gateway }) =>
-      Gateway?.replace(/\/.*/, '') ??
-      Subnet.replace(/(\d*)\/\d+$/, (_, last: string) => String(Number(last) + 1)),
+    all
+      .filter(({ State }) => !isCreating || State !== 'created')
+      .map((container) => {
+        const [service, number] = ['service', 'container-number'].map(
+          (key) => container.Labels[`com.docker.compose.${key}`],
+        );
+        return [number === '1' ? `${service}` : `${service}-${number}`, container];
+      }),
   );
 }
 

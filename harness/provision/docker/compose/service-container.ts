@@ -80,7 +80,9 @@ export class ServiceContainer implements Restarter {
     const { Id, State } = await this.inspect();
     if (!State.Running || State.Restarting) return undefined;
     // Ignore errors, because the container may have exited since it was inspected.
-    return (this.#running = await findContainer(this.#agent, Id).catch(() => undefined));
+    return (this.#running = await findContainer(this.#agent, { id: Id, pid: State.Pid }).catch(
+      () => undefined,
+    ));
   }
 
   /** Returns true if the container's restart policy is about to restart it, or has just done so. */

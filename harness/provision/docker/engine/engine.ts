@@ -56,6 +56,7 @@ function candidates(): string[] {
     '/var/run/docker.sock',
     join(homedir(), '.docker/run/docker.sock'),
     ...(runtime ? [join(runtime, 'docker.sock'), join(runtime, 'podman/podman.sock')] : []),
+    '/run/podman/podman.sock',
   ];
   const present = sockets.filter((path) => existsSync(path));
   return (present.length > 0 ? present : ['/var/run/docker.sock']).map((path) => `unix://${path}`);
@@ -98,5 +99,5 @@ function hintFor(refusals: readonly string[]): string {
     return 'Install and start Docker Desktop, or set DOCKER_HOST to a running engine.';
   if (refusals.some((line) => line.includes('EACCES')))
     return 'Your user is not allowed to use its socket. Join the docker group and log in again, or use --runtime local.';
-  return 'Start it (`systemctl start docker`), set DOCKER_HOST to a running engine, or use --runtime local, which does not need Docker.';
+  return 'Start it (`systemctl start docker`, or `systemctl --user start podman.socket`), set DOCKER_HOST to a running engine, or use --runtime local, which does not need Docker.';
 }

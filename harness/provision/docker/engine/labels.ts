@@ -5,6 +5,8 @@ export const RUN = 'labrys.run';
 export const HARNESS = 'labrys.harness';
 /** The label that holds the name of a container's node, or `agent` for the agent's container. */
 export const NODE = 'labrys.node';
+/** A label that only the agent's container has. {@link NODE} does not identify it, because a node may be called `agent`. */
+export const AGENT = 'labrys.agent';
 /** A label on the images that Labrys builds. It holds a hash of all the inputs of the build. */
 export const INPUTS = 'labrys.inputs';
 

@@ -29,6 +29,35 @@ export async function startProcess(
   }
 }
 
+/**
+ * Sends a request that turns its connection into a stream in both directions, and returns that stream. The request has
+ * no body. dockerode would repeat the query as a body, which Podman, or Docker behind a proxy, passes on to the
+ * container as input.
+ */
+export function hijack(docker: Docker, path: string, headers?: Record<string, string>): Promise<Duplex> {
+  const request = { path, headers, method: 'POST', hijack: true, isStream: true, file: Buffer.alloc(0) };
+  return new Promise((resolve, reject) =>
+    docker.modem.dial({ ...request, statusCodes: { 404: 'not found' } } as never, (error, stream) =>
+      error ? reject(error) : resolve(stream as Duplex),
+    ),
+  );
+}
+
+/** Connects to the standard streams of a container's first process. Call this before the container is started. */
+export async function attach(
+  docker: Docker,
+  { id }: Docker.Container,
+  { hasInput = true }: { readonly hasInput?: boolean } = {},
+): Promise<RemoteProcess> {
+  // dockerode removes the last character of a path that has a query, so the query ends with a spare `&`.
+  const query = `stream=true&stdin=${hasInput}&stdout=true&stderr=true`;
+  return processOver(
+    docker,
+    await hijack(docker, `/containers/${id}/attach?${query}&`),
+    async () => undefined,
+  );
+}
+
 /** Wraps a hijacked engine connection, which carries a process's standard streams, as a {@link RemoteProcess}. */
 export function processOver(
   docker: Docker,

@@ -1,5 +1,6 @@
 import type Docker from 'dockerode';
 import { EnvironmentError } from '../../../errors.ts';
+import { linesOfTrace } from '../image/buildkit.ts';
 
 /** Writes a line to the run's log. See {@link ClusterSpec.log}. */
 export type ProgressLog = (line: Readonly<Record<string, unknown>>) => void;
@@ -7,7 +8,10 @@ export type ProgressLog = (line: Readonly<Record<string, unknown>>) => void;
 interface Progress {
   readonly stream?: string;
   readonly status?: string;
-  readonly error?: string;
+  readonly errorDetail?: { readonly message?: string };
+  /** The kind of message in `aux`. */
+  readonly id?: string;
+  readonly aux?: unknown;
 }
 
 /**
@@ -45,9 +49,11 @@ export async function followProgress(
         (error: Error | null) => (error ? reject(error) : resolve()),
         (event: Progress) => {
           resetTimer();
-          if (event.error !== undefined) reject(new EnvironmentError(event.error.trim()));
-          const line = (event.stream ?? event.status ?? '').trimEnd();
-          if (line !== '') onLine(line);
+          if (event.errorDetail)
+            reject(new EnvironmentError(event.errorDetail.message?.trim() ?? 'it failed'));
+          const isTrace = event.id === 'moby.buildkit.trace' && typeof event.aux === 'string';
+          for (const line of isTrace ? linesOfTrace(event.aux) : [event.stream ?? event.status ?? ''])
+            if (line.trim() !== '') onLine(line.trimEnd());
         },
       );
     });

@@ -10,8 +10,7 @@ import { thisHarness } from './owner.ts';
 export async function removeRun(docker: Docker, run: string): Promise<void> {
   const filters = { label: [`${RUN}=${run}`, `${HARNESS}=${thisHarness()}`] };
   try {
-    const containers = await docker.listContainers({ all: true, filters });
-    await Promise.all(containers.map(({ Id }) => removeContainer(docker, Id)));
+    await removeContainers(docker, filters.label);
     const networks = await docker.listNetworks({ filters });
     await Promise.all(networks.map(({ Id }) => ignoreMissing(() => docker.getNetwork(Id).remove())));
     const volumes = await volumesWith(docker, filters.label);
@@ -19,6 +18,19 @@ export async function removeRun(docker: Docker, run: string): Promise<void> {
   } catch (cause) {
     throw dockerError(`cannot remove the containers and networks of run ${run}`, cause);
   }
+}
+
+/**
+ * Removes the containers that have all of the given labels. Podman does not remove a container while another one uses
+ * its namespaces or volumes, so the removal is repeated for as long as it makes progress.
+ */
+export async function removeContainers(docker: Docker, label: string[]): Promise<void> {
+  const containers = await docker.listContainers({ all: true, filters: { label } });
+  const results = await Promise.allSettled(containers.map(({ Id }) => removeContainer(docker, Id)));
+  const failures = results.filter((result) => result.status === 'rejected');
+  if (failures.length === 0) return;
+  if (failures.length === containers.length) throw failures[0]?.reason;
+  await removeContainers(docker, label);
 }
 
 /** Returns the volumes that have all of the given labels. Some engines respond with null instead of an empty list. */

@@ -72,7 +72,8 @@ test('a run on an engine that responds only to pings fails, and the error names 
   expect(failure).toBeInstanceOf(EnvironmentError);
   expect(failure).toMatchObject({
     exitCode: 3,
-    message: 'cannot list the engine’s networks: the Docker engine has not responded to /networks for 0.2 s',
+    message:
+      'cannot look for image debian:bookworm-slim: the Docker engine has not responded to /images/debian:bookworm-slim/json for 0.2 s',
     hint: expect.stringContaining('appears to be hung'),
   });
   expect(logged).toContainEqual(expect.objectContaining({ message: 'clean-up failed' }));

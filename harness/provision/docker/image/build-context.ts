@@ -15,7 +15,9 @@ export interface BuildContext {
   archive(): Promise<Buffer>;
   /** A hash of all the inputs. If it changes, the image must be rebuilt. */
   readonly hash: string;
+  /** The path of the Dockerfile in the context, and its text. */
   readonly dockerfile: string;
+  readonly instructions: string;
 }
 
 /**
@@ -28,13 +30,14 @@ export function readContext(build: ImageBuild, bases: readonly string[]): BuildC
   const files = [...filesIn(build.context), ...readCopiedFiles(build.extra ?? {})].toSorted((a, b) =>
     a.path < b.path ? -1 : 1,
   );
-  if (!files.some((file) => file.path === dockerfile))
+  const instructions = files.find((file) => file.path === dockerfile)?.content.toString();
+  if (instructions === undefined)
     throw new EnvironmentError(`there is no ${join(build.context, dockerfile)} to build an image from`);
   const hash = createHash('sha256');
   hash.update(JSON.stringify([dockerfile, Object.entries(build.args ?? {}).toSorted(), bases]));
   for (const { path, mode, content } of files)
     hash.update(JSON.stringify([path, mode, content.length])).update(content);
-  return { archive: () => packTar(files), hash: hash.digest('hex').slice(0, 32), dockerfile };
+  return { archive: () => packTar(files), hash: hash.digest('hex').slice(0, 32), dockerfile, instructions };
 }
 
 function filesIn(context: string): TarFile[] {

@@ -9,6 +9,7 @@ test.each([
   ['labrys-etcd:trixie', 'labrys-etcd:trixie (2f74df27a1b0)'],
   ['labrys-compose:87b8e0778157', 'sha256:2f74df27a1b0'],
   ['labrys/kit-raft:2e1bb16228e8', 'sha256:2f74df27a1b0'],
+  ['docker.io/labrys/kit-raft:2e1bb16228e8', 'sha256:2f74df27a1b0'],
   [id, 'sha256:2f74df27a1b0'],
   ['2f74df27', 'sha256:2f74df27a1b0'],
 ])('the image %s is shown as %s', (given, shown) => {

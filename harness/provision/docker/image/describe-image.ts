@@ -5,11 +5,13 @@
  */
 export function describeImage({
   Image: id,
-  Config: { Image: given },
+  Config: { Image: reference },
 }: {
   readonly Image: string;
   readonly Config: { readonly Image: string };
 }): string {
+  // Podman adds a registry to every name.
+  const given = reference.replace(/^(docker\.io\/(library\/)?|localhost\/)/, '');
   const short = id.replace('sha256:', '').slice(0, 12);
   // Remove the registry and any pinned digest, so that the name fits on one line.
   const name = given.replace(/@.*/, '').split('/').at(-1) as string;

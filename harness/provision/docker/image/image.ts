@@ -5,6 +5,7 @@ import { UsageError } from '../../../errors.ts';
 import type { ImageBuild, Recipe } from '../../../runtime.ts';
 import { imageId, ensureBaseImage } from './base-image.ts';
 import { readContext } from './build-context.ts';
+import { openSession, usesBuildKit } from './buildkit.ts';
 import { dockerError, reasonOf } from '../engine/error.ts';
 import { INPUTS } from '../engine/labels.ts';
 import { followProgress, type ProgressLog } from '../engine/progress.ts';
@@ -12,6 +13,8 @@ import { orLocal } from '../../../support/hints.ts';
 
 /** How long a build step may go without output. The limit is generous because a step may have to download packages. */
 const SILENCE_MS = 15 * 60_000;
+/** Matches the line with which the classic builder, Podman or BuildKit begins a step. BuildKit repeats that line. */
+const STEP = /^(\[\d+\/\d+\] )?STEP \d|^\[[^\]]*\d+\/\d+\] [A-Z]{3}/i;
 
 /** The name of a container image, and the instructions for building it if it is not a published image. */
 export interface ContainerImageRequest {
@@ -66,22 +69,30 @@ async function ensureBuilt(
   });
   const output: string[] = [];
   try {
+    using session = (await usesBuildKit(docker, context.instructions))
+      ? await openSession(docker)
+      : undefined;
     await followProgress(
       docker,
       async (abortSignal) =>
+        // The options are passed as `_query`, so that dockerode does not try to open a session of its own.
         docker.buildImage(Readable.from([await context.archive()]), {
-          t: image,
-          dockerfile: context.dockerfile,
-          labels: { [INPUTS]: context.hash },
-          forcerm: true,
           abortSignal,
-          ...(build.args && { buildargs: build.args }),
-        }),
+          _query: {
+            t: image,
+            dockerfile: context.dockerfile,
+            labels: { [INPUTS]: context.hash },
+            buildargs: build.args ?? {},
+            forcerm: true,
+            ...(session && { version: 2, session: session.id }),
+          },
+        } as Docker.ImageBuildOptions),
       signal,
       SILENCE_MS,
       (line) => {
+        if (STEP.test(line) && output.includes(line)) return;
         output.push(line);
-        if (line.startsWith('Step ')) log({ message: 'docker build', image, progress: `  ${line}` });
+        if (STEP.test(line)) log({ message: 'docker build', image, progress: `  ${line}` });
       },
     );
     // Remove the previous version of the image if Labrys built it, because old versions would otherwise fill the disk.

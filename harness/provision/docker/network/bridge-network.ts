@@ -10,13 +10,6 @@ import { firstHostIn, subnetsFor, ipv6SubnetOf, type Subnet } from './subnet.ts'
 export interface BridgeNetwork {
   readonly name: string;
   readonly subnet: Subnet;
-  /** The addresses of the engine's machine on this network, with the IPv4 address first. */
-  readonly gateways: readonly string[];
-  /**
-   * Whether this machine has a route to the network. It does not if the engine runs on another machine or in a virtual
-   * machine, in which case clients connect through the agent.
-   */
-  readonly hasRoute: boolean;
 }
 
 /**
@@ -30,7 +23,7 @@ export async function createBridgeNetwork({ docker, url }: Engine, run: string):
   const name = resourceName(run);
   const forwards = url.startsWith('unix:') && forwardsIpv6();
   const refusals = new Set<string>();
-  for (const subnet of subnetsFor(run, await takenSubnets(docker))) {
+  for (const subnet of await freeSubnets(docker, run)) {
     const subnets = [subnet, ...(forwards ? [ipv6SubnetOf(subnet)] : [])];
     try {
       await docker.createNetwork({
@@ -43,11 +36,12 @@ export async function createBridgeNetwork({ docker, url }: Engine, run: string):
           Config: subnets.map((one) => ({ Subnet: one, Gateway: firstHostIn(one) })),
         },
       });
-      return { name, subnet, gateways: subnets.map(firstHostIn), hasRoute: routes().includes(subnet) };
+      return { name, subnet };
     } catch (cause) {
       const reason = reasonOf(cause);
       // Another run may have taken this subnet in the meantime. In that case, try the next one.
-      if (!/overlap|conflict|in use/i.test(reason)) throw dockerError(`cannot create network ${name}`, cause);
+      if (!/overlap|conflict|in use|already used/i.test(reason))
+        throw dockerError(`cannot create network ${name}`, cause);
       refusals.add(reason);
     }
   }
@@ -59,15 +53,19 @@ export async function createBridgeNetwork({ docker, url }: Engine, run: string):
   );
 }
 
-/** Returns the subnets that are already used by the engine's networks or by this machine's routes. */
-async function takenSubnets(docker: Docker): Promise<Subnet[]> {
+/** Returns subnets that a new network can use, as {@link subnetsFor} orders them for the given name. */
+export async function freeSubnets(docker: Docker, name: string): Promise<readonly Subnet[]> {
   const networks = await docker.listNetworks().catch((cause: unknown) => {
     throw dockerError('cannot list the engine’s networks', cause);
   });
   const used = networks.flatMap((network) =>
     (network.IPAM?.Config ?? []).map((config) => config.Subnet ?? ''),
   );
-  return [...used, ...routes()].filter((subnet) => /^[\d.]+\/\d+$/.test(subnet));
+  return subnetsFor(
+    name,
+    used.filter((subnet) => /^[\d.]+\/\d+$/.test(subnet)),
+    routeLines().map(routed),
+  );
 }
 
 export function forwardsIpv6(): boolean {
@@ -77,18 +75,6 @@ export function forwardsIpv6(): boolean {
     return false;
   }
 }
-
-/**
- * Returns true if the bridge device of the Docker network `id` is on this machine. Looking for a route to the network's
- * subnet would not be enough, because a different engine on this machine may use the same default subnets.
- */
-export const hasBridgeOf = (id: string): boolean =>
-  routeLines().some((line) => line.startsWith(`br-${id.slice(0, 12)}\t`));
-
-const routes = (): Subnet[] =>
-  routeLines()
-    .map(routed)
-    .filter((subnet) => !subnet.endsWith('/0'));
 
 function routeLines(): string[] {
   try {

@@ -26,7 +26,14 @@ test('a subnet overlaps itself and those that contain it, but not its neighbours
 test('a run is always offered the same subnets, and other runs get others', () => {
   expect(subnetsFor('a', [])).toEqual(subnetsFor('a', []));
   expect(subnetsFor('a', [])[0]).not.toBe(subnetsFor('b', [])[0]);
-  expect(new Set(subnetsFor('a', [], 512)).size).toBe(512);
+  expect(new Set(subnetsFor('a', [], [], 512)).size).toBe(512);
+});
+
+test('the routes of a VPN do not use up the subnets, but those that no route claims come first', () => {
+  expect(subnetsFor('a', [], ['0.0.0.0/1', '128.0.0.0/1', '198.18.0.0/15'])).toEqual(subnetsFor('a', []));
+  const offered = subnetsFor('a', [], ['128.0.0.0/1', '198.18.0.0/16', '198.19.7.9/32'], 512);
+  expect(offered.findIndex((one) => one.startsWith('198.18.'))).toBe(255);
+  expect(offered).not.toContain('198.19.7.0/24');
 });
 
 test('firstHostIn returns the first address of a subnet', () => {
