@@ -32,4 +32,4 @@ jobs:
       - uses: actions/download-artifact@v5
         with: { name: packages }
       - run: echo '{}' > package.json && npm install ./*.tgz && npx labrys --version
-      - run: node labrys/test/platforms.ts node_modules/labrys/harness/cli/bin.js
+      - run: node labrys/test/platforms/operating-systems.ts node_modules/labrys/harness/cli/bin.js

@@ -10,7 +10,7 @@ test('checks, simulations and Maelstrom’s programs need nothing but Node, on a
   writeFileSync(preload, `Object.defineProperty(process, 'platform', { value: 'darwin' });`);
   const { stdout, exitCode } = await execa(
     process.execPath,
-    ['--test-reporter=tap', join(import.meta.dirname, '../platforms.ts')],
+    ['--test-reporter=tap', join(import.meta.dirname, '../platforms/operating-systems.ts')],
     { env: { NODE_OPTIONS: `--require ${preload}` }, reject: false },
   );
   expect(stdout).toMatch(/^# pass 8\n# fail 0$/m);

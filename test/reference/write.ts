@@ -7,6 +7,7 @@ import { catalogPage } from '../catalog/page.ts';
 import { errorsPage, measured as errorRuns } from './errors-page.ts';
 import { measured, page } from './faults-page.ts';
 import { jobQueuesPage, recordedQueueRuns } from './job-queues-page.ts';
+import { platformsPage, recordedPlatforms } from './platforms-page.ts';
 import { publishedBugs } from './published-bugs-data.ts';
 import { publishedBugsPage } from './published-bugs-page.ts';
 import { recordedRuns, sessionsPage } from './sessions-page.ts';
@@ -16,6 +17,7 @@ const pages = {
   'faults.md': page(await allFaults(), await allRuntimes(), measured),
   'errors.md': errorsPage(errorRuns),
   'job-queues.md': jobQueuesPage(recordedQueueRuns()),
+  'platforms.md': platformsPage(recordedPlatforms()),
   'published-bugs.md': publishedBugsPage(publishedBugs()),
   'session-guarantees.md': sessionsPage(recordedRuns()),
 };

@@ -1,5 +1,5 @@
 /**
- * `node test/platforms.ts PATH/TO/labrys/harness/cli/bin.js` tests the features that must work on every operating
+ * `node test/platforms/operating-systems.ts PATH/TO/labrys/harness/cli/bin.js` tests the features that must work on every operating
  * system, with nothing but Node on the PATH. The script has no dependencies, so it can also test an installed package.
  */
 import assert from 'node:assert/strict';
@@ -11,7 +11,7 @@ import { dirname, join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, describe, test } from 'node:test';
 
-const bin = resolve(process.argv[2] ?? join(import.meta.dirname, '../harness/cli/bin.js'));
+const bin = resolve(process.argv[2] ?? join(import.meta.dirname, '../../harness/cli/bin.js'));
 const scratch = mkdtempSync(join(tmpdir(), 'labrys-'));
 after(() => rmSync(scratch, { recursive: true, maxRetries: 5 }));
 const project = join(scratch, 'a project');
@@ -21,7 +21,7 @@ for (const [from, to] of Object.entries({
   'harness/simulation/programs/testing/log-system.ts': 'log-system.mts',
   'harness/simulation/programs/testing/log-server.mjs': 'log-server.mjs',
 }))
-  cpSync(join(import.meta.dirname, '..', from), join(project, to));
+  cpSync(join(import.meta.dirname, '../..', from), join(project, to));
 
 /**
  * Returns a directory that contains only Node. On Windows, Node's own installation directory already meets this
