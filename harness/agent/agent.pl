@@ -159,6 +159,8 @@ sub sockets { grep { defined } @{ $_[0] }{qw(socket socket6)} }
 
 sub in_namespace {
     my ($name, $run) = @_;
+    # As in `enter`, skip setns if the agent is already in this namespace.
+    return $run->() if (stat namespace($name)->{handle})[1] == (stat $own_namespace)[1];
     setns(namespace($name)->{handle});
     my @result = eval { $run->() };
     my $error = $@;

@@ -52,8 +52,8 @@ function watchWaits(leastMs: number, show: (line: string | undefined) => void): 
  */
 export function lineView(silentMs = 0.7 * lineSeconds * 1000): ProgressView {
   let next = 0;
-  // Count the silence from the start of the process, which has already spent time on loading.
-  let printedAt = 0;
+  // The first line is due earlier, because the process has already been silent while it was loading.
+  let printedAt = performance.now() - silentMs / 3;
   const printNow = (line: string): void => {
     printedAt = performance.now();
     print(line);

@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { correctClock, type Skew } from '../../runtime.ts';
 import { seeded } from '../../random.ts';
+import { unlessInside } from '../../provision/local/testing/test-environment.ts';
 import { thisMachine } from '../../provision/local/this-machine.ts';
 import type { AgentProcess } from '../agent.ts';
 import {
@@ -37,9 +38,9 @@ const clocksOf = (pid: number): ProcessClocks =>
 
 for (const language of languages) {
   const missing = missingTool(language);
-  const unless = missing === undefined ? '' : ` (skipped: ${missing} is not installed)`;
+  const unless = missing === undefined ? unlessInside.reason : ` (skipped: ${missing} is not installed)`;
 
-  describe.skipIf(missing !== undefined)(`a program in ${language.name}${unless}`, () => {
+  describe.skipIf(unless !== '')(`a program in ${language.name}${unless}`, () => {
     let program: ClockProgram;
     let clocks: ProcessClocks;
     let command: readonly string[];

@@ -1,9 +1,8 @@
-import { readFileSync } from 'node:fs';
+import { readFileSync, readSync } from 'node:fs';
+import { open } from 'node:fs/promises';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { imageOf, machines } from './testing/vdso-image.ts';
-import { thisMachine } from '../../../provision/local/this-machine.ts';
-import { openMemory } from '../memory.ts';
 import { NotAVdso, parseVdso, type Vdso, withoutSectionHeaders } from './vdso.ts';
 
 const name = fc.stringMatching(/^[a-z_]{1,24}$/);
@@ -82,11 +81,13 @@ describe.skipIf(!here)(`this kernel’s vDSO${here ? '' : ' (skipped: this proce
   });
 });
 
+/** Reads this process's own vDSO. The agent may not do that for an ordinary user if Yama restricts debuggers. */
 async function ownVdso(): Promise<Vdso> {
-  await using helper = await thisMachine(() => {});
-  const memory = await openMemory(helper.agent, process.pid);
-  const { at, length } = (await memory.vdso()) ?? { at: 0, length: 0 };
-  const image = await memory.read(at, length);
+  const [, from, to] = /^(\w+)-(\w+) .*\[vdso\]$/m.exec(readFileSync('/proc/self/maps', 'utf8')) ?? [];
+  const [at, end] = [BigInt(`0x${from}`), BigInt(`0x${to}`)];
+  const image = Buffer.alloc(Number(end - at));
+  await using memory = await open('/proc/self/mem');
+  readSync(memory.fd, image, 0, image.length, at);
   return parseVdso(image);
 }
 
