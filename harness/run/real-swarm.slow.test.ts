@@ -78,7 +78,7 @@ test('an interrupted swarm is not represented by an earlier test that passed', a
 
 const system = join(import.meta.dirname, 'testing/fails-to-start.ts');
 const FAILS = { options: { start: 'fails' } };
-const SHORT = { time: 1000 };
+const SHORT = { time: 4000 };
 
 test('a swarm goes on after a test that could not start, and says why', async () => {
   const { run, recorded } = await swarmOf([FAILS, SHORT, SHORT, SHORT, SHORT], { system });

@@ -14,11 +14,11 @@ export interface Trouble {
 
 const CALM = { workload: 'register' } as const;
 const RESTARTS = { ...CALM, nemesis: 'kill:all', nemesisInterval: '3s', quorum: 'always' } as const;
-const QUEUE = { ...RESTARTS, workload: 'queue', with: { promise: 'total' } } as const;
+const QUEUE = { ...RESTARTS, workload: 'queue', with: { promise: 'total', enqueue: 0.3 } } as const;
 const { lease, backoff, within } = QUEUE_PROMISES;
 const JOBS = { ...RESTARTS, workload: 'jobs', rate: 20, with: { lease, backoff, within } } as const;
 const LATE_FAULT = { time: '12s', nemesisInterval: '6s' } as const;
-const SWARM = { ...CALM, nemesis: 'swarm', time: '90s', rate: 10 } as const;
+const SWARM = { ...CALM, nemesis: 'swarm', time: '90s', rate: 30 } as const;
 const UNEXPLAINED = /no fault explains/;
 
 const passes = (name: string, options: GivenOptions, about: string): Trouble => ({

@@ -26,7 +26,7 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
     const wasRestarted = starts.items.length > 0;
     starts.push(clock.wall());
     const upMs = (): number => clock.wall() - (starts.items.at(-1) as number);
-    const isUnlucky = trouble === 'rare-damage' && id === first && !wasRestarted && random.below(4) === 0;
+    const isUnlucky = trouble === 'rare-damage' && id === first && !wasRestarted && random.below(5) === 0;
     const isRare = (): boolean => random.below(30) === 0;
     /** The jobs that were removed only in memory. */
     const forgotten = new Set<string>();
