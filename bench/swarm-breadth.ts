@@ -26,7 +26,9 @@ const { default: store } = (await import(join(root, SYSTEM))) as { default: Syst
 function commandsOf(checkout: string): readonly string[] {
   const { options } = parseTest([SYSTEM, '--runtime', 'sim', '--nemesis', 'swarm', '--seed', '1', ...more]);
   const script = `
-    const { divideSwarm } = await import('./harness/plan/divide-swarm.ts');
+    const { divideSwarm } = await import('./harness/plan/swarm/divide.ts').catch(() =>
+      import('./harness/plan/divide-swarm.ts'),
+    );
     const { prepare } = await import('./harness/plan/prepare.ts');
     for (const options of divideSwarm(${JSON.stringify(options)}).slice(0, ${Number(seconds)}))
       console.log((await prepare('${SYSTEM}', options)).plan.reproduce);`;

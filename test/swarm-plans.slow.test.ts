@@ -3,7 +3,7 @@
  * `npm run test:unit -- test/swarm-plans.slow.test.ts --update`, and mention the change in the changelog.
  */
 import { expect, test } from 'vitest';
-import { divideRealSwarm, divideSwarm } from '../harness/plan/divide-swarm.ts';
+import { divideRealSwarm, divideSwarm } from '../harness/plan/swarm/divide.ts';
 import { prepare } from '../harness/plan/prepare.ts';
 import type { TestOptions } from '../harness/plan/test-options.ts';
 

@@ -2,7 +2,7 @@ import { UsageError } from '../errors.ts';
 import { APPLICATION_VARIANTS, linkIn } from '../fault.ts';
 import { CLIENTS } from '../runtime.ts';
 import { seeded } from '../random.ts';
-import { areForApplication, scheduleForApplication } from './schedule-application.ts';
+import { areForApplication, scheduleForApplication } from './swarm/schedule-application.ts';
 import { scheduleOneByOne } from './schedule-one-by-one.ts';
 import type { Phase, Plan, Requirements, ScheduledFault } from '../record/plan.ts';
 import type { PlanRequest } from './request.ts';

@@ -18,7 +18,6 @@ import type { ResolvedTest } from './resolve-test.ts';
 import { minOneByOneMs } from './schedule-one-by-one.ts';
 import type { SelectedFaults } from './select-faults.ts';
 import type { SelectedWorkload } from './select-workload.ts';
-import { swarmTarget } from './swarm.ts';
 import { TIME_MS, type TestOptions } from './test-options.ts';
 
 /**
@@ -117,7 +116,7 @@ function describeSystem(
   { specifier, system, settings, traits }: TestSelection,
   rate?: number,
 ): PlanRequest['system'] {
-  const isSimulatedProgram = swarmTarget(traits) === 'programs';
+  const isSimulatedProgram = traits.hasVirtualTime && system.simulation === undefined;
   return {
     specifier,
     name: system.name,

@@ -16,7 +16,7 @@ import { selectMachines } from './select-machines.ts';
 import { selectRuntime, type RuntimeEnvironment, type SelectedRuntime } from './select-runtime.ts';
 import { requireBoth, upgradedRecipes } from './select-upgrade.ts';
 import { selectWorkload } from './select-workload.ts';
-import { hasTransactions } from './swarm.ts';
+import { hasTransactions } from './swarm/draw-faults.ts';
 import type { TestOptions } from './test-options.ts';
 import { waitingFor } from '../support/waiting.ts';
 
@@ -78,9 +78,7 @@ export async function prepare(
     runtime: checkMachine ? runtime : { ...runtime, whyUnavailable: undefined },
     traits,
     nodes,
-    // Do not treat a single node as an application. A swarm then uses its ordinary faults, which hit the node itself,
-    // instead of the faults that are meant for several services.
-    isApplication: load.workload.hasProperties && !traits.hasVirtualTime && nodes > 1,
+    hasProperties: load.workload.hasProperties,
     hasTransactions: hasTransactions(load.workload),
     workloadIntolerantOf: load.workload.intolerantOf ?? [],
   });

@@ -6,12 +6,13 @@ import { usesImages } from '../settings.ts';
 import type { Settings, System } from '../system.ts';
 import { needsImage } from './check-recipes.ts';
 import { withRuntimeOf } from './compose/compose-file.ts';
-import { drawTest } from './draw-test.ts';
+import { drawTest } from './swarm/draw-test.ts';
 import { isSwarm } from './parse.ts';
 import { availableNames, systemOptions } from './plugin-options.ts';
 import { combinations, parseModels, refutableBy } from './select-models.ts';
 import { withRuntimeHere } from './select-runtime.ts';
 import { selectSystem } from './select-system.ts';
+import type { SwarmRole } from './swarm/role.ts';
 import { seedOf, type TestOptions } from './test-options.ts';
 
 /**
@@ -29,6 +30,8 @@ export interface ResolvedTest {
    * made.
    */
   readonly options: TestOptions & { readonly seed: number; readonly model: readonly ModelName[] | undefined };
+  /** The test's purpose, if it belongs to a swarm. */
+  readonly role?: SwarmRole | undefined;
   readonly runtime: RuntimeName;
   /** The value of `--nemesis`, or its default. */
   readonly nemesis: string;
@@ -44,14 +47,23 @@ export async function resolveTest(specifier: string, requested: TestOptions): Pr
     Object.keys(variables).length === 0
       ? forFile
       : { ...forFile, options: { ...forFile.options, ...variables } };
-  const options = await completeOptions(system, withRuntimeHere(system, specifier, withVariables));
+  const { options, role } = await completeOptions(system, withRuntimeHere(system, specifier, withVariables));
   const { runtime = 'local', nemesis = options.upgrade ? 'upgrade' : 'none', bug } = options;
   const chosen = { options: systemOptions(system, options.options), bug, ...(account && { account }) };
   if (bug !== undefined && !Object.hasOwn(system.bugs ?? {}, bug))
     throw new UsageError(`${system.name} has no bug called ${JSON.stringify(bug)}`, {
       hint: availableNames(Object.keys(system.bugs ?? {})),
     });
-  const test = { specifier, system, project, options, runtime, nemesis, settings: { ...chosen, runtime } };
+  const test = {
+    specifier,
+    system,
+    project,
+    options,
+    role,
+    runtime,
+    nemesis,
+    settings: { ...chosen, runtime },
+  };
   const resolved = runtime === 'vm' ? inGuest(test) : test;
   requireEffectiveOptions(resolved);
   return resolved;
@@ -76,11 +88,16 @@ function requireEffectiveOptions({ system, options, runtime, settings }: Resolve
 }
 
 /** Picks a random seed if none was given and, for a swarm, uses it to choose the options that were left unspecified. */
-async function completeOptions(system: System, given: TestOptions): Promise<ResolvedTest['options']> {
+async function completeOptions(
+  system: System,
+  given: TestOptions,
+): Promise<Pick<ResolvedTest, 'options' | 'role'>> {
   const seed = seedOf(given);
   const model = given.model && parseModels(given.model, combinations(await refutableBy(system)));
-  const drawn = isSwarm(given.nemesis) ? await drawTest(system, given, seed, model) : given;
-  return { ...drawn, ...(system.needsEveryNode && { quorum: drawn.quorum ?? 'always' }), seed, model };
+  const drawn = isSwarm(given.nemesis) ? await drawTest(system, given, seed, model) : undefined;
+  const options = { ...(drawn?.options ?? given), seed, model };
+  if (system.needsEveryNode) options.quorum ??= 'always';
+  return { options, role: drawn?.role };
 }
 
 /**

@@ -9,6 +9,8 @@ import type { System } from '../system.ts';
 import { traitsOf } from '../traits.ts';
 import type { ResolvedTest } from './resolve-test.ts';
 import { selectFaults, type FaultTarget } from './select-faults.ts';
+import { realCluster } from './swarm/kinds.ts';
+import { roleOf } from './swarm/role.ts';
 
 const capabilities = new Set<Capability>(['kill', 'pause', 'cut', 'shape', 'clock', 'disk', 'upgrade']);
 
@@ -23,7 +25,8 @@ const selected = (nemesis: string, { system, seed = 1, favorsMaintenance, ...tar
     {
       nemesis,
       system: { name: 'store', ...system },
-      options: { seed, favorsMaintenance },
+      options: { seed },
+      role: favorsMaintenance ? { ...roleOf(realCluster, seed), favorsMaintenance } : undefined,
       settings: { options: {} },
     } as ResolvedTest,
     {

@@ -7,7 +7,7 @@ import { modelsOf } from '../record/plan-models.ts';
 import { argumentsOf } from '../support/shell-words.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { parseTest } from './command-line.ts';
-import { drawTest } from './draw-test.ts';
+import { drawTest } from './swarm/draw-test.ts';
 import { loadSystem } from './plugins.ts';
 import { prepare } from './prepare.ts';
 import { usualModels } from './select-models.ts';
@@ -72,7 +72,9 @@ test('a swarm draws only workloads that can refute the model, and options with w
   const zab = await loadSystem('zab');
   const drawn = async (model: ModelName): Promise<readonly string[]> => {
     const seeds = Array.from({ length: 40 }, (_, seed) => seed);
-    const tests = await Promise.all(seeds.map((seed) => drawTest(zab, { runtime: 'sim' }, seed, [model])));
+    const tests = await Promise.all(
+      seeds.map(async (seed) => (await drawTest(zab, { runtime: 'sim' }, seed, [model])).options),
+    );
     return [...new Set(tests.map(({ workload, options }) => `${workload} ${options?.['reads']}`))].toSorted();
   };
   expect(await drawn('regular')).toEqual(['register sync']);

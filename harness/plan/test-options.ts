@@ -3,7 +3,7 @@
  * of `labrys test`, and the command that reproduces a run. To add an option, add a row here and use it in
  * `create-plan.ts` or `prepare.ts`.
  */
-import type { SwarmRole } from './swarm.ts';
+import type { SwarmPosition } from './swarm/role.ts';
 import * as v from 'valibot';
 import { UsageError } from '../errors.ts';
 import { didYouMean } from '../support/did-you-mean.ts';
@@ -353,22 +353,10 @@ export type TestOptions = {
   readonly [Name in OptionName]?: Rows[Name] extends OptionRow<infer _, infer Value> ? Value : never;
 } & {
   /**
-   * The test's purpose within its swarm, such as running a scenario. It needs no command-line flag, because the command
-   * that reproduces the test lists the resulting faults and settings explicitly.
+   * Selects one test of a swarm. It needs no command-line flag, because the command that reproduces the test lists the
+   * resulting faults and settings explicitly.
    */
-  readonly role?: SwarmRole;
-  /**
-   * The purpose that replaces `role` if the system consists of simulated Node programs. A swarm provides both, because
-   * it is divided into tests before the system is loaded.
-   */
-  readonly roleForPrograms?: SwarmRole;
-  /** The seeds of the preceding tests in a swarm on real nodes. This test's settings are chosen to complement theirs. */
-  readonly earlierSeeds?: readonly number[];
-  /**
-   * True if a swarm on real nodes chose this test to exercise the system's maintenance commands. This applies to half
-   * of the swarm's tests.
-   */
-  readonly favorsMaintenance?: boolean;
+  readonly position?: SwarmPosition;
 };
 
 /** Extracts an option's long flag, such as `--workload` from `-w, --workload <name>`. */

@@ -1,7 +1,7 @@
 /** Runs the tests of a swarm on real nodes, one after the other. */
 import { rmSync } from 'node:fs';
 import type { Test } from '../plan/command-line.ts';
-import { recordedOf } from '../plan/divide-swarm.ts';
+import { recordedOf } from '../plan/swarm/outcome.ts';
 import { prepare } from '../plan/prepare.ts';
 import type { TestOptions } from '../plan/test-options.ts';
 import { replacePlan } from '../record/plan-file.ts';

@@ -3,7 +3,8 @@
  * to disk, such as the first test with a violation.
  */
 import type { Test } from '../plan/command-line.ts';
-import { divideSwarm, isBudgetSpent } from '../plan/divide-swarm.ts';
+import { isBudgetSpent } from '../plan/swarm/budget.ts';
+import { divideSwarm } from '../plan/swarm/divide.ts';
 import { inOrder, type TaskRunner } from '../support/in-order.ts';
 import type { LentSearchWorker, Scheduler } from './scheduler.ts';
 import { ThreadPolicy, type TrialRun } from './thread-policy.ts';

@@ -1,7 +1,8 @@
 /** Implements `labrys test`, either in the command's own process or in a child process. */
 import { EnvironmentError } from '../errors.ts';
 import type { Test } from '../plan/command-line.ts';
-import { divideRealSwarm, divideSwarm, recordedOf } from '../plan/divide-swarm.ts';
+import { divideRealSwarm, divideSwarm } from '../plan/swarm/divide.ts';
+import { recordedOf } from '../plan/swarm/outcome.ts';
 import type { Plan } from '../record/plan.ts';
 import { prepare, type PreparedTest } from '../plan/prepare.ts';
 import { seedOf, type TestOptions } from '../plan/test-options.ts';

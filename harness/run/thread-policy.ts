@@ -9,7 +9,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClientError, EnvironmentError } from '../errors.ts';
-import type { SwarmOutcome } from '../plan/divide-swarm.ts';
+import type { SwarmOutcome } from '../plan/swarm/outcome.ts';
 import { openEnvironment, type PreparedTest } from '../plan/prepare.ts';
 import type { RuntimeEnvironment } from '../plan/select-runtime.ts';
 import { runTest, type Run, type EngineOptions } from './run-test.ts';

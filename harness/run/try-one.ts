@@ -1,6 +1,9 @@
 /** Runs one simulated test of a search, either in the main process or in a search worker. */
 import type { Test } from '../plan/command-line.ts';
-import type { SwarmOutcome, Work } from '../plan/divide-swarm.ts';
+import type { Work } from '../plan/swarm/budget.ts';
+import { kit } from '../plan/swarm/kinds.ts';
+import { stepsOf } from '../plan/swarm/role.ts';
+import type { SwarmOutcome } from '../plan/swarm/outcome.ts';
 import { prepare } from '../plan/prepare.ts';
 import type { TestOptions } from '../plan/test-options.ts';
 import { annotationsNamed, type AnnotationNamed } from '../record/annotations.ts';
@@ -74,6 +77,7 @@ export async function tryOne(
   const run = await threads.tryTest(prepared, undefined, { skipsFirstSamples: isHelper });
   const { plan, result, annotations, hasReused } = run;
   const roles = annotationsNamed(annotations, 'role');
+  const { position } = options;
   const tried: Trial = {
     ...outcomeOf(run),
     // A simulation does not depend on the environment, so a test that cannot run is never forgiven.
@@ -89,7 +93,7 @@ export async function tryOne(
       operations: run.history.length,
       annotations: annotations.length,
       ofPrograms: prepared.system.simulation === undefined,
-      hasRole: options.role !== undefined,
+      hasRole: position !== undefined && stepsOf(kit, position.slots)[position.number] !== 'any',
     },
     figures: figuresOf(run, prepared.faultKinds ?? []),
     elections: roles.filter(({ details }) => details.role === 'leader').length,

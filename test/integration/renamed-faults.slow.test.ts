@@ -7,11 +7,12 @@ import { dirname, join, parse, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { afterAll, expect, test } from 'vitest';
 import { isScenario, type Fault } from '../../harness/fault.ts';
-import { divideSwarm } from '../../harness/plan/divide-swarm.ts';
+import { divideSwarm } from '../../harness/plan/swarm/divide.ts';
 import { allFaults } from '../../harness/plan/fault-support.ts';
 import { loadFault, pluginFiles, root } from '../../harness/plan/plugins.ts';
 import { prepare } from '../../harness/plan/prepare.ts';
-import { drawFaults } from '../../harness/plan/swarm.ts';
+import { kit, programs, realCluster } from '../../harness/plan/swarm/kinds.ts';
+import { roleOf } from '../../harness/plan/swarm/role.ts';
 import type { TestOptions } from '../../harness/plan/test-options.ts';
 import { injectedFaults, recordedFaults } from '../../harness/record/recorded-faults.ts';
 import { runTest, type Run } from '../../harness/run/run-test.ts';
@@ -111,10 +112,11 @@ test.each(included.filter((fault) => !simulatedSystemFor(fault)))(
 
 test('a swarm chooses the same faults if all of them have other names', () => {
   const renamed = included.map((fault, i) => ({ ...fault, name: `fault-${included.length - i}` }));
-  for (const target of ['kit', 'programs', 'real'] as const)
+  for (const kind of [kit, programs, realCluster])
     for (let seed = 0; seed < 500; seed++) {
+      const drawn = { seed, role: roleOf(kind, seed), nodes: 3 + (seed % 3), isSimulated: kind.isSimulated };
       const drawnFrom = (faults: readonly Fault[]) =>
-        drawFaults(faults, seed, target, 3 + (seed % 3)).map((fault) => faults.indexOf(fault));
+        kind.drawFaults(faults, drawn).map((fault) => faults.indexOf(fault));
       expect(drawnFrom(renamed)).toEqual(drawnFrom(included));
     }
 });

@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parseTest } from '../../harness/plan/command-line.ts';
-import { divideRealSwarm } from '../../harness/plan/divide-swarm.ts';
+import { divideRealSwarm } from '../../harness/plan/swarm/divide.ts';
 import { problemsOfConfig } from '../../harness/plan/load-config.ts';
 import { TIME_MS } from '../../harness/plan/test-options.ts';
 import * as samples from '../../harness/report/testing/runs.ts';

@@ -11,6 +11,7 @@ import { platformsPage, recordedPlatforms } from './platforms-page.ts';
 import { publishedBugs } from './published-bugs-data.ts';
 import { publishedBugsPage } from './published-bugs-page.ts';
 import { recordedRuns, sessionsPage } from './sessions-page.ts';
+import { swarmsPage } from './swarms-page.ts';
 
 const pages = {
   'catalog.md': catalogPage(),
@@ -20,6 +21,7 @@ const pages = {
   'platforms.md': platformsPage(recordedPlatforms()),
   'published-bugs.md': publishedBugsPage(publishedBugs()),
   'session-guarantees.md': sessionsPage(recordedRuns()),
+  'swarms.md': swarmsPage(),
 };
 for (const [name, text] of Object.entries(pages)) {
   const file = join(import.meta.dirname, '../../docs/reference', name);

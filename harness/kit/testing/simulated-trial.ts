@@ -2,7 +2,7 @@ import { mkdtempDisposableSync, readdirSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Verdict } from 'knossos-js';
-import { divideSwarm } from '../../plan/divide-swarm.ts';
+import { divideSwarm } from '../../plan/swarm/divide.ts';
 import { prepare, type PreparedTest } from '../../plan/prepare.ts';
 import { parseOptions } from '../../plan/test-options.ts';
 import { modelsOf } from '../../record/plan-models.ts';

@@ -1,4 +1,4 @@
-import { jointVerdict, recordedOf } from '../../plan/divide-swarm.ts';
+import { jointVerdict, recordedOf } from '../../plan/swarm/outcome.ts';
 import type { RunVerdict } from '../../record/result.ts';
 import { SeedSet } from '../../report/trend/seed-set.ts';
 import { signaturesOf } from '../../report/trend/signature.ts';

@@ -1,8 +1,9 @@
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { divideSwarm } from '../../plan/divide-swarm.ts';
+import { divideSwarm } from '../../plan/swarm/divide.ts';
 import { prepare } from '../../plan/prepare.ts';
-import { drawRole } from '../../plan/swarm.ts';
+import { programs } from '../../plan/swarm/kinds.ts';
+import { roleOf } from '../../plan/swarm/role.ts';
 import type { TestOptions } from '../../plan/test-options.ts';
 import { withReusedThreads } from '../../run/thread-policy.ts';
 import { runTest, type Run } from '../../run/run-test.ts';
@@ -31,8 +32,7 @@ async function runAll(tests: readonly TestOptions[]): Promise<readonly Run[]> {
 
 test('a correct server passes, although scenarios cut its power and break its disk', async () => {
   const scenarios = testsOf().filter(
-    ({ role, roleForPrograms, seed = 0 }) =>
-      (roleForPrograms ?? role ?? drawRole(seed, 'programs')).faults === 'scenario',
+    ({ seed = 0, position }) => roleOf(programs, seed, position).faults === 'scenario',
   );
   const runs = await runAll(scenarios.slice(0, 10));
   expect(runs.map(({ result }) => result.verdict)).not.toContain('violation');
@@ -44,7 +44,7 @@ test('a correct server passes, although scenarios cut its power and break its di
 
 test('the tour of a swarm has time to attempt every kind of fault, and most of its planned faults', async () => {
   const toykv = join(import.meta.dirname, '../../../examples/toykv/system.ts');
-  const tour = testsOf().filter(({ roleForPrograms }) => typeof roleForPrograms?.faults === 'object');
+  const tour = testsOf().filter((_, number) => programs.opening[number] === 'tour');
   const [supported, injected] = [new Set<string>(), new Set<unknown>()];
   for (const options of tour) {
     const prepared = await prepare(toykv, options);

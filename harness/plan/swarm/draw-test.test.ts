@@ -1,15 +1,18 @@
 import { expect, test } from 'vitest';
-import { divideRealSwarm } from './divide-swarm.ts';
-import { drawTest } from './draw-test.ts';
-import { loadSystem, loadWorkload } from './plugins.ts';
-import type { System } from '../system.ts';
-import type { TestOptions } from './test-options.ts';
+import { divideRealSwarm } from './divide.ts';
+import { drawTest, type DrawnTest } from './draw-test.ts';
+import { loadSystem, loadWorkload } from '../plugins.ts';
+import type { System } from '../../system.ts';
+import type { TestOptions } from '../test-options.ts';
+
+const drawOptions = async (...given: Parameters<typeof drawTest>): Promise<TestOptions> =>
+  (await drawTest(...given)).options;
 
 test('an option is drawn to suit those that were given or drawn before it', async () => {
   const nwr = await loadSystem('nwr');
   const sloppy = async (given: TestOptions = {}): Promise<Set<string>> => {
     const tests = await Promise.all(
-      Array.from({ length: 100 }, (_, seed) => drawTest(nwr, { runtime: 'sim', ...given }, seed)),
+      Array.from({ length: 100 }, (_, seed) => drawOptions(nwr, { runtime: 'sim', ...given }, seed)),
     );
     return new Set(
       tests
@@ -31,13 +34,15 @@ test('an option is drawn to suit those that were given or drawn before it', asyn
   expect(await sloppy({ workload: 'set' })).toEqual(new Set());
   for (const workload of ['set', 'cart'])
     for (let seed = 0; seed < 12; seed++)
-      expect((await drawTest(nwr, { runtime: 'sim', workload }, seed)).options).toMatchObject({
+      expect((await drawOptions(nwr, { runtime: 'sim', workload }, seed)).options).toMatchObject({
         versions: 'vector',
       });
 });
 
 const drawsOf = (system: System, given: TestOptions): Promise<TestOptions[]> =>
-  Promise.all(Array.from({ length: 40 }, (_, seed) => drawTest(system, { runtime: 'sim', ...given }, seed)));
+  Promise.all(
+    Array.from({ length: 40 }, (_, seed) => drawOptions(system, { runtime: 'sim', ...given }, seed)),
+  );
 
 test.each([
   ['values', { hold: '7' }],
@@ -74,7 +79,8 @@ test('nothing that the user has set is drawn', async () => {
 test('a simulated swarm draws every workload of a system', async () => {
   const raft = await loadSystem('raft');
   const drawn = new Set<string | undefined>();
-  for (let seed = 0; seed < 500; seed++) drawn.add((await drawTest(raft, { runtime: 'sim' }, seed)).workload);
+  for (let seed = 0; seed < 500; seed++)
+    drawn.add((await drawOptions(raft, { runtime: 'sim' }, seed)).workload);
   expect(drawn).toEqual(new Set(raft.clients.map(({ workload }) => workload)));
 });
 
@@ -89,7 +95,7 @@ test.each([
 ])('a swarm of %s %j draws only workloads whose guarantees it has', async (name, options, more) => {
   const system = await loadSystem(name);
   const drawn = new Set<string | undefined>();
-  for (let seed = 0; seed < 200; seed++) drawn.add((await drawTest(system, { options }, seed)).workload);
+  for (let seed = 0; seed < 200; seed++) drawn.add((await drawOptions(system, { options }, seed)).workload);
   expect(drawn).toEqual(new Set([...ALWAYS, ...more]));
 });
 
@@ -107,14 +113,14 @@ test('the first tests of a swarm on real nodes use every value of every setting'
     const tests = await Promise.all(
       divideRealSwarm(swarm).map((one) => drawTest(system, one, one.seed ?? 0)),
     );
-    const expectDealt = (values: readonly unknown[], valueOf: (one: TestOptions) => unknown): void =>
+    const expectDealt = (values: readonly unknown[], valueOf: (one: DrawnTest) => unknown): void =>
       expect(tests.slice(0, values.length).map(valueOf).map(String).toSorted()).toEqual(
         values.map(String).toSorted(),
       );
     for (const [name, { variations }] of Object.entries(system.options ?? {}))
-      if (typeof variations === 'object') expectDealt(variations, (one) => one.options?.[name]);
+      if (typeof variations === 'object') expectDealt(variations, (one) => one.options.options?.[name]);
     for (const [name, values] of Object.entries(system.workloads?.['list-append']?.variations ?? {}))
-      expectDealt(values, (one) => one.with?.[name]);
-    expectDealt([true, false], (one) => one.favorsMaintenance);
+      expectDealt(values, (one) => one.options.with?.[name]);
+    expectDealt([true, false], (one) => one.role.favorsMaintenance);
   }
 });

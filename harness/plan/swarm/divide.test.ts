@@ -1,18 +1,16 @@
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { RunVerdict } from '../record/result.ts';
-import { argumentsOf } from '../support/shell-words.ts';
-import { parseTest } from './command-line.ts';
-import {
-  divideRealSwarm,
-  divideSwarm,
-  isBudgetSpent,
-  recordedOf,
-  testOfSwarm,
-  type Work,
-} from './divide-swarm.ts';
-import { prepare } from './prepare.ts';
+import type { RunVerdict } from '../../record/result.ts';
+import { argumentsOf } from '../../support/shell-words.ts';
+import { parseTest } from '../command-line.ts';
+import { isBudgetSpent, type Work } from './budget.ts';
+import { divideRealSwarm, divideSwarm, testOfSwarm } from './divide.ts';
+import { recordedOf } from './outcome.ts';
+import { kit, programs, realCluster } from './kinds.ts';
+import { roleOf, slotsOf, stepsOf } from './role.ts';
+import type { TestOptions } from '../test-options.ts';
+import { prepare } from '../prepare.ts';
 
 test('a simulated swarm divides its time among tests of about 15 s, each with a seed of its own', () => {
   fc.assert(
@@ -37,8 +35,8 @@ test('a simulated swarm divides its time among tests of about 15 s, each with a 
   expect(times).toEqual([15, 15, 15, 15, 15, 15, 15, 15, 30, 15, 15]);
 });
 
-const STORE = join(import.meta.dirname, '../simulation/programs/testing/store-system.ts');
-const TOYKV = join(import.meta.dirname, '../../examples/toykv/system.ts');
+const STORE = join(import.meta.dirname, '../../simulation/programs/testing/store-system.ts');
+const TOYKV = join(import.meta.dirname, '../../../examples/toykv/system.ts');
 
 test.each([
   [7, 'raft', 'raft'],
@@ -86,7 +84,7 @@ test('a swarm of Node programs begins with drills and different scenarios under 
 test('a swarm has busy tests, and the command of each test with a role repeats its plan', async () => {
   const tests = divideSwarm({ runtime: 'sim', nemesis: 'swarm', seed: 1 }).slice(0, 60);
   const operations: number[] = [];
-  for (const options of tests.filter(({ role }) => role)) {
+  for (const options of tests.filter((_, number) => stepsOf(kit, 240)[number] !== 'any')) {
     const { plan } = await prepare(TOYKV, options);
     const again = await prepare(TOYKV, parseTest(argumentsOf(plan.reproduce).slice(3)).options);
     expect([again.plan.faults, again.plan.phases]).toEqual([plan.faults, plan.phases]);
@@ -142,18 +140,30 @@ test('other tests are not divided', () => {
     expect(divideSwarm(options)).toEqual([options]);
 });
 
+test('a simulated swarm has its heavy tests in the same places for the kit and for Node programs', () => {
+  for (let slots = 1; slots < 300; slots++)
+    expect(stepsOf(programs, slots).map(slotsOf)).toEqual(stepsOf(kit, slots).map(slotsOf));
+});
+
+const withRole = ({ position, ...options }: TestOptions) => ({
+  ...options,
+  role: roleOf(realCluster, options.seed ?? 0, position),
+});
+
 test('a swarm on real nodes spends its time on different tests, and a shorter one is its beginning', () => {
   fc.assert(
     fc.property(fc.nat(2 ** 32 - 2), fc.integer({ min: 2, max: 40 }), (seed, count) => {
       const options = { nemesis: 'swarm', seed, time: count * 30_000 };
       const tests = divideRealSwarm(options);
       expect(tests.map(({ time }) => time)).toEqual(Array.from({ length: count }, () => 30_000));
-      expect(tests[0]).toEqual({ ...options, time: 30_000, outages: false });
+      expect(tests[0]).toMatchObject({ ...options, time: 30_000, outages: false });
       expect(tests.at(-1)?.outages).toBe(true);
       const seeds = [...tests, ...divideRealSwarm({ ...options, seed: seed + 1 })].map((one) => one.seed);
       expect(new Set(seeds).size).toBe(2 * count);
       const longer = divideRealSwarm({ ...options, time: 2 * options.time }).slice(0, count);
-      expect(longer.with(count - 1, { ...longer.at(-1), outages: true })).toEqual(tests);
+      expect(longer.with(count - 1, { ...longer.at(-1), outages: true }).map(withRole)).toEqual(
+        tests.map(withRole),
+      );
       for (const one of tests) expect(divideRealSwarm(one)).toEqual([one]);
     }),
   );
@@ -162,9 +172,9 @@ test('a swarm on real nodes spends its time on different tests, and a shorter on
 });
 
 test('five minutes on real nodes include every part of the tour', () => {
-  const tour = divideRealSwarm({ nemesis: 'swarm', seed: 1, time: 300_000 }).flatMap(({ role }) =>
-    typeof role?.faults === 'object' ? role.faults : [],
-  );
+  const tour = divideRealSwarm({ nemesis: 'swarm', seed: 1, time: 300_000 })
+    .map(withRole)
+    .flatMap(({ role }) => (typeof role.faults === 'object' ? role.faults : []));
   expect(tour).toEqual([0, 1, 2, 3].map((part) => ({ part, parts: 4, seed: 1 })));
 });
 

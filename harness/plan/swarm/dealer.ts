@@ -1,4 +1,4 @@
-import type { Random } from '../random.ts';
+import type { Random } from '../../random.ts';
 
 /** Maps each setting of one test to its value. A setting is identified by its name and its list of choices. */
 type Hand = Map<string, unknown>;

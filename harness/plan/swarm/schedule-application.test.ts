@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { seeded } from '../random.ts';
-import type { PossibleFault } from './fault-schedule.ts';
+import { seeded } from '../../random.ts';
+import type { PossibleFault } from '../fault-schedule.ts';
 import { applicationTimeMs, scheduleForApplication } from './schedule-application.ts';
 
 const FAULTS: readonly PossibleFault[] = [

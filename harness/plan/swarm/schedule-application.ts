@@ -3,11 +3,11 @@
  * service or on one link. The schedule therefore consists of short faults, one at a time, and reaches every service and
  * every link as early as possible.
  */
-import { APPLICATION_VARIANTS } from '../fault.ts';
-import { logUniform, type Random } from '../random.ts';
-import type { ScheduledFault } from '../record/plan.ts';
-import type { PossibleFault } from './fault-schedule.ts';
-import { TIME_MS } from './test-options.ts';
+import { APPLICATION_VARIANTS } from '../../fault.ts';
+import { logUniform, type Random } from '../../random.ts';
+import type { ScheduledFault } from '../../record/plan.ts';
+import type { PossibleFault } from '../fault-schedule.ts';
+import { TIME_MS } from '../test-options.ts';
 
 /**
  * The estimated number of links per service in an application. The actual links are not known until the run has

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { seeded } from '../random.ts';
+import { seeded } from '../../random.ts';
 import { Dealer } from './dealer.ts';
 
 type Lists = readonly (readonly number[])[];

@@ -1,0 +1,78 @@
+/**
+ * Divides a swarm into tests. Each test gets a seed, a duration and a position, and does not depend on the others. The
+ * system does not have to be loaded for this.
+ */
+import { isSwarm } from '../parse.ts';
+import { seedOf, TIME_MS, type TestOptions } from '../test-options.ts';
+import { kit } from './kinds.ts';
+import { slotsOf, stepsOf, type SwarmPosition } from './role.ts';
+
+/** The approximate duration of an ordinary test in a simulated swarm. */
+export const SIMULATED_TEST_MS = 15_000;
+
+/**
+ * Divides a simulated `--nemesis swarm` into several tests, and returns their options in order. Each test is generated
+ * independently from the seed, because the bugs that a test can find depend more on its workload, size and faults than
+ * on its duration. If the test is not a simulated swarm, the result contains only that test.
+ *
+ * Without `--outages`, only the last test and every ninth ordinary test check for lasting damage by killing each node
+ * in turn, because that check takes a third of a short test's time.
+ */
+export function divideSwarm(options: TestOptions): readonly TestOptions[] {
+  const { nemesis, runtime, position, time: ms = TIME_MS.swarm } = options;
+  if (runtime !== 'sim' || !isSwarm(nemesis) || position !== undefined) return [options];
+  const slots = Math.max(1, Math.round(ms / SIMULATED_TEST_MS));
+  const first = seedOf(options) * slots;
+  // The swarm has a range of `slots` seeds. Ordinary tests use consecutive seeds from the start of the range, and the
+  // others use seeds from its end.
+  let [low, high] = [0, slots - 1];
+  return stepsOf(kit, slots).map((step, number, all): TestOptions => {
+    const offset = step === 'any' ? low++ : high--;
+    return {
+      ...options,
+      ...(slots > 1 && { position: { seed: first % 2 ** 32, number, slots } }),
+      time: Math.round((slotsOf(step) * ms) / slots),
+      seed: (first + offset) % 2 ** 32,
+      outages:
+        options.outages ?? (number === all.length - 1 || (step === 'any' && (slots - 1 - offset) % 9 === 0)),
+    };
+  });
+}
+
+/** The distance between the seeds of successive tests. It is large, so that swarms with nearby seeds have no test in common. */
+const SEED_STEP = 1_000_003;
+
+/** Returns the seed of a test in a swarm on real nodes. The first test uses the swarm's own seed. */
+export const realSeedAt = ({ seed, number }: SwarmPosition): number => (seed + number * SEED_STEP) % 2 ** 32;
+
+/**
+ * Divides a swarm on real nodes into tests of about 30 s, each with its own seed, so that one unlucky choice of
+ * workload, settings or faults does not determine the result. If the test is not a swarm, the result contains only that
+ * test.
+ *
+ * Lengthening a swarm adds tests without changing the seeds and purposes of the earlier tests. Unless `outages` is
+ * given, only every fifth test and the last test check for lasting damage by killing each node in turn, because that
+ * check is slow.
+ */
+export function divideRealSwarm(options: TestOptions): readonly TestOptions[] {
+  const { nemesis, position: given, time: ms = TIME_MS.test } = options;
+  const slots = Math.round(ms / TIME_MS.test);
+  if (!isSwarm(nemesis) || given !== undefined || slots < 2) return [options];
+  const seed = seedOf(options);
+  return Array.from({ length: slots }, (_, number): TestOptions => {
+    const position = { seed, number, slots };
+    return {
+      ...options,
+      position,
+      time: Math.round(ms / slots),
+      seed: realSeedAt(position),
+      outages: options.outages ?? (number % 5 === 4 || number === slots - 1),
+    };
+  });
+}
+
+/** Finds the test with the given seed in a simulated or real swarm. Returns undefined if there is no such test. */
+export function testOfSwarm(swarm: TestOptions, seed: number | undefined): TestOptions | undefined {
+  const divide = swarm.runtime === 'sim' ? divideSwarm : divideRealSwarm;
+  return divide(swarm).find((one) => one.seed === seed);
+}

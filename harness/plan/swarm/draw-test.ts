@@ -1,0 +1,240 @@
+import type { ModelName } from 'knossos-js';
+import { seeded, type Random } from '../../random.ts';
+import type { Settings, System } from '../../system.ts';
+import { defaultNodes } from '../create-plan.ts';
+import { Dealer } from './dealer.ts';
+import { systemOptions } from '../plugin-options.ts';
+import { workloadIn } from '../../support/bound-workload.ts';
+import type { AnyWorkload } from '../../workload.ts';
+import { loadWorkload } from '../plugins.ts';
+import { isPromised, promisesOf, refutableBy, workloadFor, workloadsFor } from '../select-models.ts';
+import { realSeedAt } from './divide.ts';
+import { hasTransactions } from './draw-faults.ts';
+import { kindOf } from './kinds.ts';
+import { roleOf, type SwarmRole } from './role.ts';
+import { shapeOf } from './swarm-kind.ts';
+import type { Pairs, TestOptions } from '../test-options.ts';
+import { traitsOf } from '../../traits.ts';
+
+/**
+ * The number of tests in a round, which is a series of tests on real nodes whose settings complement each other. The
+ * limit keeps planning cheap in a long swarm, because planning a test replays the earlier tests of its round.
+ */
+const ROUND = 60;
+
+/** A test of a swarm, with everything chosen except its faults. */
+export interface DrawnTest {
+  readonly options: TestOptions;
+  readonly role: SwarmRole;
+}
+
+/**
+ * Uses the seed to choose everything that the command line and the system leave unspecified, because many bugs appear
+ * only in a particular test configuration. It chooses the workload and its settings, the system's settings, the numbers
+ * of nodes and clients, and, in the simulation, the rate. All choices are returned as options, so that they also appear
+ * in the command that reproduces the run.
+ *
+ * A swarm on real nodes has few tests, so each test's choices complement those of the earlier tests (see {@link Dealer}).
+ *
+ * @param models the models specified by `--model`
+ */
+export async function drawTest(
+  system: System,
+  given: TestOptions,
+  seed: number,
+  models?: readonly ModelName[],
+): Promise<DrawnTest> {
+  const dealer = new Dealer();
+  const { position, runtime = 'local' } = given;
+  if (position && !traitsOf(runtime, system).hasVirtualTime)
+    for (let number = position.number - (position.number % ROUND); number < position.number; number++) {
+      const earlier = { ...position, number };
+      await dealTest(system, { ...given, position: earlier }, realSeedAt(earlier), models, dealer);
+      dealer.nextTest();
+    }
+  return await dealTest(system, given, seed, models, dealer);
+}
+
+/** Makes the choices of {@link drawTest} for one seed. */
+async function dealTest(
+  system: System,
+  given: TestOptions,
+  seed: number,
+  models: readonly ModelName[] | undefined,
+  dealer: Dealer,
+): Promise<DrawnTest> {
+  const { runtime = 'local', position } = given;
+  const random = seeded(seed).fork('test');
+  const traits = traitsOf(runtime, system);
+  // The kind of swarm may depend on the workload and the number of nodes, so these are chosen as for a cluster.
+  const ofCluster = kindOf(traits);
+  const { isSimulated } = ofCluster;
+  const inCluster = roleOf(ofCluster, seed, position);
+  const favorsMaintenance =
+    !isSimulated && dealer.pick('maintenance', [true, false], seeded(seed).fork('maintenance'));
+  // In the simulation, all tests of a tour share a workload and system options, because these determine which faults
+  // are tolerated. A swarm on real nodes has too few tests to spend a whole tour on one workload.
+  const { faults } = inCluster;
+  const shared = typeof faults === 'object' && isSimulated ? seeded(faults.seed).fork('test') : random;
+  const draw = (workloads: readonly string[]) =>
+    drawWorkload(workloads, !isSimulated, shared.fork('workload'), dealer);
+  // If consistency models are given, choose the workload before the system's options. The models restrict the choice of
+  // workload, and the workload may in turn restrict the options.
+  const required = given.workload ?? (models && draw(await refutingWorkloads(system, given, models)));
+  const drawnOptions = drawSystemOptions(
+    system,
+    { ...given, workload: required },
+    models ?? [],
+    shared.fork('options'),
+    dealer,
+  );
+  const options = systemOptions(system, drawnOptions);
+  const workload = required ?? draw(swarmWorkloadsOf(system, options));
+  // Do not vary the number of nodes for a real product, because that number may be part of the product's design. Do not
+  // vary it over ssh either, where it depends on the available machines.
+  const hasFixedSize = runtime === 'ssh' || (system.simulation === undefined && system.size !== undefined);
+  const minNodes = system.minNodes?.({ options, bug: given.bug, runtime }, workload) ?? 1;
+  const drawNodes = (): number =>
+    dealer.pick('nodes', shapeOf(ofCluster, inCluster).nodes, random.fork('nodes'));
+  const nodes = given.nodes ?? (hasFixedSize ? undefined : Math.max(minNodes, drawNodes()));
+  const size = nodes ?? system.size ?? defaultNodes;
+  const definition = definitionOf(system, workload);
+  const kind = kindOf(traits, size, definition?.hasProperties);
+  const role = { ...roleOf(kind, seed, position), favorsMaintenance };
+  const shape = shapeOf(kind, role);
+  const rate = shape.rates && random.fork('rate').pick(shape.rates);
+  const clients = shape.clients?.(size, hasTransactions(definition));
+  const intervalsMs = typeof role.faults === 'object' ? shape.intervalsMs?.(role.faults.parts) : undefined;
+  const defaults = kind.defaults?.(size);
+  const drawn: TestOptions = {
+    ...given,
+    time: given.time ?? defaults?.time,
+    workload,
+    options: drawnOptions,
+    with: await drawWorkloadOptions(system, workload, options, given.with ?? {}, random.fork('with'), dealer),
+    nodes,
+    clients: given.clients ?? (clients && dealer.pick('clients', clients, random.fork('clients'))),
+    rate:
+      given.rate ??
+      (shape.isFrugal ? Math.min(system.rate ?? Infinity, rate ?? Infinity) : (system.rate ?? rate)),
+    nemesisInterval:
+      given.nemesisInterval ??
+      defaults?.nemesisInterval ??
+      (intervalsMs && random.fork('interval').pick(intervalsMs)),
+    // Let faults take down a majority, unless the test runs a random mix of faults. Scenarios need this for most of
+    // their steps. A tour needs it because a healthy majority would hide data loss on a single node.
+    quorum: given.quorum ?? defaults?.quorum ?? (role.faults === 'mix' ? undefined : 'always'),
+    outages: given.outages ?? true,
+  };
+  return { options: drawn, role };
+}
+
+function definitionOf(
+  system: System,
+  requested = system.clients[0]?.workload ?? '',
+): AnyWorkload | undefined {
+  return workloadIn(system, system.workloads?.[requested]?.workload ?? requested) as AnyWorkload | undefined;
+}
+
+/**
+ * Returns the given system options, and picks a random value for each remaining option from its `variations`. Each
+ * value must be compatible with the options chosen before it, and the system must still guarantee the models in
+ * `--model`.
+ */
+function drawSystemOptions(
+  system: System,
+  given: TestOptions,
+  models: readonly ModelName[],
+  random: Random,
+  dealer: Dealer,
+): Pairs {
+  const pairs = { ...given.options };
+  const keptWith = (options: Pairs): readonly ModelName[] =>
+    models.filter((model) =>
+      isPromised(model, promisesOf(system, systemOptions(system, options), given.workload)),
+    );
+  for (const [name, { variations = [] }] of Object.entries(system.options ?? {})) {
+    if (Object.hasOwn(pairs, name)) continue;
+    const all =
+      typeof variations === 'function'
+        ? variations(systemOptions(system, pairs), given.workload)
+        : variations;
+    const choices = all.filter((value) =>
+      keptWith(pairs).every((model) => keptWith({ ...pairs, [name]: value }).includes(model)),
+    );
+    if (choices.length > 0) pairs[name] = dealer.pick(`option ${name}`, choices, random.fork(name));
+  }
+  return pairs;
+}
+
+function swarmWorkloadsOf(
+  { clients, swarmWorkloads }: System,
+  options: Settings['options'],
+): readonly string[] {
+  const listed = typeof swarmWorkloads === 'function' ? swarmWorkloads(options) : swarmWorkloads;
+  return listed ?? [...new Set(clients.map(({ workload }) => workload))];
+}
+
+/**
+ * Returns the swarm's workloads that can detect violations of these models, best first. If there are none, it returns
+ * the system's best workload for the models, even though swarms do not normally use it.
+ */
+async function refutingWorkloads(
+  system: System,
+  given: TestOptions,
+  models: readonly ModelName[],
+): Promise<readonly string[]> {
+  const refutable = await refutableBy(system);
+  const listed = swarmWorkloadsOf(system, systemOptions(system, given.options));
+  const found = workloadsFor(models, refutable).filter((name) => listed.includes(name));
+  return found.length > 0 ? found : [workloadFor(models, system, refutable)];
+}
+
+/**
+ * Chooses a workload at random, favoring those at the start of the list, where a system puts the workloads that find
+ * the most bugs. The first three are used in most of the simulated tests, and the first is used in half of the tests on
+ * real nodes.
+ */
+function drawWorkload(
+  workloads: readonly string[],
+  isReal: boolean,
+  random: Random,
+  dealer: Dealer,
+): string | undefined {
+  if (workloads.length === 0) return undefined;
+  if (!isReal) return random.pick(random.fraction() < 0.85 ? workloads.slice(0, 3) : workloads);
+  const isFirst = dealer.pick('first workload', [true, false], random);
+  return isFirst ? workloads[0] : dealer.pick('workload', workloads, random);
+}
+
+/**
+ * Returns the given workload options, and picks a random value for each remaining option from its `variations`. Options
+ * that the system has preset are left alone.
+ */
+async function drawWorkloadOptions(
+  system: System,
+  requested: string | undefined,
+  options: Readonly<Record<string, string>>,
+  given: Pairs,
+  random: Random,
+  dealer: Dealer,
+): Promise<Pairs> {
+  if (requested === undefined) return given;
+  const {
+    workload,
+    with: preset,
+    variations: ofSystem,
+  } = system.workloads?.[requested] ?? { workload: requested };
+  const { variations = {} } =
+    (workloadIn(system, workload) as AnyWorkload | undefined) ?? (await loadWorkload(workload));
+  const set = {
+    ...(typeof preset === 'function' ? preset(options) : preset),
+    ...given,
+  };
+  const drawn = Object.entries({ ...variations, ...ofSystem }).flatMap(([name, choices = []]) =>
+    Object.hasOwn(set, name) || choices.length === 0
+      ? []
+      : [[name, dealer.pick(`with ${name}`, choices, random.fork(name)) as Pairs[string]] as const],
+  );
+  return { ...given, ...Object.fromEntries(drawn) };
+}

@@ -1,0 +1,58 @@
+import type { Fault } from '../../fault.ts';
+import type { TestOptions } from '../test-options.ts';
+import type { Order, SwarmRole } from './role.ts';
+
+/**
+ * Describes how a swarm tests one kind of system. The kinds are in kinds.ts, and `npm run docs` turns them into
+ * docs/reference/swarms.md.
+ */
+export interface SwarmKind extends Order {
+  /** The systems that are tested in this way, as the heading of a section in the documentation. */
+  readonly title: string;
+  readonly isSimulated: boolean;
+  /** The shape of each kind of test. A kind of test that is not listed has the shape `other`. */
+  readonly shapes: { readonly other: Shape } & Partial<
+    Readonly<Record<'turn' | 'mix' | 'tour' | 'heavy', Shape>>
+  >;
+  /**
+   * Returns the variants of an included fault that the swarm may use with this many nodes. The list is empty if the
+   * fault is of no use, and `undefined` in the list stands for all of the fault's default variants.
+   */
+  readonly variantsOf: (fault: Fault, nodes: number) => readonly (string | undefined)[];
+  /** Chooses the faults of one test. The result is empty only if `supported` is empty. */
+  readonly drawFaults: (supported: readonly Fault[], test: TestToDraw) => readonly Fault[];
+  /** Returns options that apply to every test with this many nodes, unless the user gives others. */
+  readonly defaults?: (nodes: number) => Pick<TestOptions, 'time' | 'quorum' | 'nemesisInterval'>;
+}
+
+/** The size and the pace of a test. The test's seed picks one value from each list. */
+export interface Shape {
+  readonly nodes: readonly number[];
+  /** The numbers of clients. If there are none, the test has the usual number. */
+  readonly clients?: (nodes: number, hasTransactions: boolean) => readonly number[];
+  /** The rates in operations per second. If there are none, or if the system has a rate of its own, that is used. */
+  readonly rates?: readonly number[];
+  /** True if the chosen rate is used even if the system specifies a higher one. */
+  readonly isFrugal?: true;
+  /**
+   * For a test in a tour of `parts` tests, the mean durations of its faults and of the pauses between them, in
+   * milliseconds.
+   */
+  readonly intervalsMs?: (parts: number) => readonly number[];
+}
+
+/** What the choice of a test's faults depends on. */
+export interface TestToDraw {
+  readonly seed: number;
+  readonly role: SwarmRole;
+  readonly nodes: number;
+  readonly isSimulated: boolean;
+  /** Whether the workload runs transactions, and so can detect violations of isolation levels. */
+  readonly hasTransactions?: boolean | undefined;
+}
+
+/** Returns the shape of a test that has the given role. */
+export function shapeOf({ shapes }: SwarmKind, { faults, turn, isHeavy }: SwarmRole): Shape {
+  const name = isHeavy ? 'heavy' : turn ? 'turn' : typeof faults === 'object' ? 'tour' : faults;
+  return (name === 'scenario' ? undefined : shapes[name]) ?? shapes.other;
+}
