@@ -1,4 +1,4 @@
-import type { Key } from 'knossos-js';
+import type { History, Key } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type {
   CallbackAnswer,
@@ -18,11 +18,12 @@ import {
   type JobLifecycle,
   type RecordedJob,
 } from './rules/jobs/lifecycles.ts';
+import { replacementsIn } from './rules/jobs/withdrawals.ts';
 import { milliseconds, numberFrom, oneOf, wholeNumber } from './shared/options.ts';
 
 /**
- * A job to add to the queue. At most one of `delay`, `key` and `group` is set, and only if the corresponding workload
- * option is enabled.
+ * A job to add to the queue. Each of `delay`, `key` and `group` is set only if the corresponding workload option is
+ * enabled. A job that has a `group` has neither of the others.
  */
 export interface Job extends RecordedJob {
   /**
@@ -139,8 +140,8 @@ const workload: Workload<JobsOps, JobsOptions> = {
         ({ delay, attempts }) => delay !== undefined && attempts.length > 0,
       ),
     }),
-    ...(options.keyed > 0 && { 'two jobs with the same key were added': twoJobsOfOne('key') }),
-    ...(options.order !== 'none' && { 'two jobs were added to the same group': twoJobsOfOne('group') }),
+    ...(options.keyed > 0 && { 'a job was replaced by another one with the same key': someJobReplaced }),
+    ...(options.order !== 'none' && { 'two jobs were added to the same group': twoJobsOfOneGroup }),
     ...(options.fail > 0 && {
       'a failed job was retried': someJob(
         ({ attempts }) => attempts[0]?.output === 'failed' && attempts.length > 1,
@@ -162,14 +163,20 @@ function someJob(matches: (lifecycle: JobLifecycle) => boolean): RequiredEvent<J
   return (history) => lifecyclesOf(history).some(matches);
 }
 
-function twoJobsOfOne(field: 'key' | 'group'): RequiredEvent<JobsOps> {
-  return (history) => {
-    const names = lifecyclesOf(history).flatMap(
-      (lifecycle) => (lifecycle.add.outcome === 'ok' && lifecycle[field]) || [],
-    );
-    return new Set(names).size < names.length;
-  };
-}
+const someJobReplaced: RequiredEvent<JobsOps> = Object.assign(
+  (history: History<JobsOps>) =>
+    replacementsIn(lifecyclesOf(history))
+      .keys()
+      .some(({ attempts }) => attempts.length === 0),
+  {
+    hint: 'Either the queue ignores keys, or its workers always started the first job too soon. With the option `delay`, some of these jobs have to wait.',
+  },
+);
+
+const twoJobsOfOneGroup: RequiredEvent<JobsOps> = (history) => {
+  const names = lifecyclesOf(history).flatMap(({ add, group }) => (add.outcome === 'ok' && group) || []);
+  return new Set(names).size < names.length;
+};
 
 /**
  * The probabilities of three random choices: that an `add` contains several jobs (`batch`), that it adds to a group
@@ -217,6 +224,8 @@ class Producer implements OperationGenerator<JobsOps> {
   finished = 0;
   /** The workers that have run a job, each with whether it has run one that was added in the final phase. */
   readonly workers = new Map<string, boolean>();
+  /** The time of the first operation, in ms. */
+  began: number | undefined;
   readonly #options: JobsOptions;
   readonly #jobs = new Map<Key | undefined, JobState>();
   /** Maps the key of each pending `add` operation to the jobs that it is adding. */
@@ -228,13 +237,15 @@ class Producer implements OperationGenerator<JobsOps> {
    * assigned the same key, and may therefore replace the first.
    */
   #firstOfKey: JobState | undefined;
+  #keys = 0;
   #nextNumber = 0;
 
   constructor(options: JobsOptions) {
     this.#options = options;
   }
 
-  next({ random }: Turn): Invocation<JobsOps> {
+  next({ random, time }: Turn): Invocation<JobsOps> {
+    this.began ??= time / 1e6;
     const { cancel, keyed, batch, batchOrder, order, delay } = this.#options;
     const occurs = (share: number): boolean => random.fraction() < share;
     if (this.#firstOfKey) return this.#replace(this.#firstOfKey);
@@ -243,7 +254,9 @@ class Producer implements OperationGenerator<JobsOps> {
       return { f: 'cancel', key: id };
     }
     if (occurs(keyed)) {
-      const add = this.add([{ key: `k${this.#nextNumber}` }]);
+      // Some of these jobs are delayed, so that they are certainly still waiting when they are replaced.
+      const waits = delay > 0 && this.#keys++ % 3 === 0;
+      const add = this.add([{ key: `k${this.#nextNumber}`, ...(waits && { delay }) }]);
       this.#firstOfKey = this.#jobs.get(add.key);
       return add;
     }
@@ -363,7 +376,18 @@ const SEARCH_INTERVAL_MS = 50;
  * Returns the longest time that the final phase may take. A queue that is still finishing jobs after `within` has
  * passed is allowed a second period of the same length.
  */
-const longestDrainMs = ({ within, delay }: JobsOptions): number => 2 * within + delay + 4 * PROBE_INTERVAL_MS;
+const longestDrainMs = (options: JobsOptions): number =>
+  2 * options.within + options.delay + 4 * PROBE_INTERVAL_MS + shortestTestMs(options);
+
+/** A lease of more than this many milliseconds is too long to wait for. */
+const LONGEST_AWAITED_LEASE_MS = 120_000;
+
+/**
+ * Returns how long the whole test must last for the leases of its first jobs to end, with some time for the queue to
+ * notice. A queue that fails to remove finished jobs runs them again only then.
+ */
+const shortestTestMs = ({ lease, repeats }: JobsOptions): number =>
+  repeats === 'any' || lease > LONGEST_AWAITED_LEASE_MS ? 0 : lease + Math.min(lease, 5000);
 
 /**
  * Generates the final phase, which waits until all jobs have succeeded, and long enough to notice if a canceled job
@@ -408,7 +432,8 @@ class Drain implements OperationGenerator<JobsOps> {
           this.#progress.at + within / 2,
         )
       : began + Math.min(within, Math.max(delay, backoff)) + PROBE_INTERVAL_MS;
-    const isDrained = this.#availableUntil > needed;
+    const end = Math.max(needed, (this.#producer.began ?? began) + shortestTestMs(this.#options));
+    const isDrained = this.#availableUntil > end;
     const isSearching =
       isDrained && now < (this.#drainedAt ??= now) + within && workers.values().some((ran) => !ran);
     if ((isDrained && !isSearching) || now - began > longestDrainMs(this.#options)) return 'done';

@@ -36,7 +36,11 @@ export default jobQueue({
       async add({ value: jobs }) {
         const [first] = jobs as readonly [Job];
         const [queue, data] = [first.group === undefined ? PLAIN : ORDERED, { url: first.url }];
-        if (first.key !== undefined) await boss.upsert(queue, data, { singletonKey: first.key });
+        if (first.key !== undefined)
+          await boss.upsert(queue, data, {
+            singletonKey: first.key,
+            startAfter: new Date(Date.now() + (first.delay ?? 0)),
+          });
         else if (jobs.length === 1) await boss.send(queue, data, optionsOf(first));
         else
           await boss.insert(

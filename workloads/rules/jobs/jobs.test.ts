@@ -156,6 +156,41 @@ test('a job may start after its cancel only if a worker may have taken it before
   expect(await outcomeOf(steps, { backoff: 1000 }, fault(3010, 3020, ['w2']))).toBe('valid');
 });
 
+test('a cancelled job that starts long after its worker has completed a newer job prevents a pass', async () => {
+  const steps = (start: number, worker: string) => [
+    j0,
+    cancel(3020, 3030, 'j0'),
+    add(3100, 3110, [{ id: 'j1' }]),
+    attempt(3120, 3130, 'j1', 'w1'),
+    attempt(start, start + 10, 'j0', worker),
+  ];
+  expect(await outcomeOf(steps(9000, 'w1'))).toBe('unknown');
+  expect(await outcomeOf(steps(3500, 'w1'))).toBe('valid');
+  expect(await outcomeOf(steps(9000, 'w2'))).toBe('valid');
+  expect(await outcomeOf(steps(9000, 'w1'), {}, fault(3015, 8000))).toBe('valid');
+});
+
+describe('a job that starts after another one with its key was added', () => {
+  const steps = (start: number, delay?: number) => [
+    add(0, 10, [{ id: 'j0', key: 'k', delay }]),
+    add(20, 30, [{ id: 'j1', key: 'k' }]),
+    attempt(40, 50, 'j1'),
+    attempt(start, start + 10, 'j0'),
+  ];
+
+  test('is a violation if it was still waiting for its delay, unless a clock was wrong', async () => {
+    expect(await outcomeOf(steps(600, 500))).toBe('replaced job ran');
+    expect(await outcomeOf(steps(600, 500), {}, fault(0, 300))).toBe('replaced job ran');
+    expect(await outcomeOf(steps(600, 500), {}, fault(0, 300, ['store'], true))).toBe('valid');
+  });
+
+  test('may have been claimed before, unless it starts much later than its replacement', async () => {
+    expect(await outcomeOf(steps(60))).toBe('valid');
+    expect(await outcomeOf(steps(60, 500))).toBe('valid');
+    expect(await outcomeOf(steps(600))).toBe('unknown');
+  });
+});
+
 describe('a job that has not run', () => {
   test('is lost whatever the faults were, except that a wrong clock may have postponed it', async () => {
     expect(await outcomeOf([j0], {}, fault(3000, 4000))).toBe('lost job');
@@ -264,7 +299,7 @@ describe('compared with a search through all executions of a correct queue', () 
       fc.asyncProperty(histories(true), promises([Infinity], ['after-faults']), async (steps, promised) => {
         const { valid } = await judge(steps, promised);
         seen.add(valid);
-        expect(valid).toBe(isExplained(historyOf(steps), promised));
+        expect(valid !== false).toBe(isExplained(historyOf(steps), promised));
       }),
       { numRuns: runs(300) },
     );

@@ -23,6 +23,7 @@ import {
 } from 'knossos-js/authoring';
 import { idleWorkers } from './idle-workers.ts';
 import { bindingCancelOf, lifecyclesOf, successOf, type JobLifecycle } from './lifecycles.ts';
+import { lateStartsIn } from './withdrawals.ts';
 
 /**
  * The guarantees of a job queue. They are options of the `jobs` workload, and are documented there. Durations are in
@@ -60,6 +61,7 @@ export const DEFAULT_PROMISES: JobPromises = {
  *   duplicated job         An attempt started after a successful one, which cannot have lost the job.
  *   reordered jobs         A job of a group started before an earlier one had succeeded.
  *   cancelled job ran      An attempt started that cannot have been handed out before the job was cancelled.
+ *   replaced job ran       A job started although a job with the same key was added during its delay.
  *   early job              An attempt started before the job's delay or the backoff had passed.
  * ```
  *
@@ -93,6 +95,7 @@ const EFFECTS = {
     effectOnOne: 'was overtaken by a later job in its group',
   },
   'cancelled job ran': 'started after they had been cancelled',
+  'replaced job ran': 'started after they had been replaced',
   'early job': 'started too early',
 };
 
@@ -113,6 +116,13 @@ const RECORDING_MS = 1500;
  * explains only a few. More is both this count and this fraction.
  */
 const IN_BULK = { beforeMs: 300, afterMs: 1000, jobs: 5, share: 0.3 };
+
+/**
+ * A worker may claim a job just before it is canceled or replaced, and start it a little later. The start is suspicious
+ * if the same worker had completed a newer job at least this many milliseconds earlier. A cancel gets more leeway,
+ * because cancels are tested by default, even with workers that fetch several jobs ahead.
+ */
+const OVERTAKEN_MS = { cancel: 2000, replacement: 250 };
 
 class JobCheck {
   readonly #promises: JobPromises;
@@ -165,7 +175,8 @@ class JobCheck {
     if (this.#promises.order !== 'none')
       for (const [group, members] of Map.groupBy(lifecycles, (lifecycle) => lifecycle.group))
         if (group !== undefined) this.#checkOrder(members);
-    const reason = this.#checkLosses();
+    const lateStart = this.#checkWithdrawals();
+    const reason = this.#checkLosses() ?? lateStart;
     this.#checkBulk();
     const [doubt] = this.#doubts;
     const idle = this.#checkWorkers();
@@ -358,6 +369,8 @@ class JobCheck {
     const isBefore = (since: number, ms: number): boolean =>
       time < since + Math.max(0, ms - CLOCK_ERROR_MS) * NS_PER_MS;
     if (
+      // The delay of a job with a key serves only to keep it waiting, and a client may omit it.
+      lifecycle.key === undefined &&
       isBefore(add.callTime, delay) &&
       !this.#faultsDuring(lifecycle, attempt.callTime).some(({ isClock }) => isClock)
     )
@@ -376,6 +389,36 @@ class JobCheck {
       return undefined;
     const wait = backoff > 0 ? `, and a retry waits for ${duration(backoff * NS_PER_MS)}` : '';
     return { cause: failed, why: `its previous attempt failed${atTime(failed.returnTime)}${wait}` };
+  }
+
+  /**
+   * Looks for jobs that started after they were canceled or replaced. This is a violation if the job was replaced during
+   * its delay. Otherwise, a worker may have claimed the job in time, so a start that is suspiciously late only prevents
+   * a pass. In that case, this method returns the reason.
+   */
+  #checkWithdrawals(): string | undefined {
+    const dueTimeOf = ({ add, delay = 0 }: JobLifecycle): number =>
+      add.callTime + Math.max(0, delay - CLOCK_ERROR_MS) * NS_PER_MS;
+    const delaysKeyedJobs = this.#lifecycles.every(
+      (job) => job.key === undefined || job.attempts.every(({ callTime }) => callTime >= dueTimeOf(job)),
+    );
+    let reason: string | undefined;
+    for (const { lifecycle, withdrawal, attempt, overtaker } of lateStartsIn(this.#lifecycles)) {
+      const { id, add, delay = 0 } = lifecycle;
+      const faults = this.#faultsDuring(lifecycle, attempt.callTime);
+      const isCancel = withdrawal.f === 'cancel';
+      const what = `${started(attempt)}, although it had been ${isCancel ? 'cancelled' : `replaced by ${withdrawal.key}`}${atTime(withdrawal.returnTime)}`;
+      const wasWaiting =
+        withdrawal.returnTime < dueTimeOf(lifecycle) && !faults.some(({ isClock }) => isClock);
+      if (!isCancel && wasWaiting && delaysKeyedJobs) {
+        const explanation = `${what}. No worker could have taken it before then, because it was added${atTime(add.callTime)} with a delay of ${duration(delay * NS_PER_MS)}.`;
+        this.#anomalies.push(anomalyOf('replaced job ran', id, [add, withdrawal], attempt, explanation));
+      }
+      const leewayNs = OVERTAKEN_MS[isCancel ? 'cancel' : 'replacement'] * NS_PER_MS;
+      if (overtaker && attempt.callTime > overtaker.returnTime + leewayNs && faults.length === 0)
+        reason ??= `${what}, and the same worker had completed the newer job ${overtaker.key}${atTime(overtaker.returnTime)}. No fault explains this, but it could also happen if the worker fetches jobs long before it starts them. In that case, repeat the test with --with ${isCancel ? 'cancel' : 'keyed'}=0`;
+    }
+    return reason;
   }
 
   /**
