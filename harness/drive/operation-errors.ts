@@ -58,6 +58,7 @@ export class OperationErrors {
   readonly #operations = new Map<string, OperationCount>();
   readonly #unexpected = new Set<string>();
   readonly #violating = new Set<string>();
+  readonly #inexcusable = new Set<string>();
   #ok = 0;
 
   constructor(time: Pick<Time, 'now'>) {
@@ -94,13 +95,23 @@ export class OperationErrors {
     const isViolation = withCauses(error).some(({ name }) => name === 'Violation');
     const messages = isViolation ? this.#violating : isFail && !isRefusal(error) && this.#unexpected;
     if (messages && messages.size < MAX_CLASSIFIED) messages.add(messageOf(error));
+    if (
+      (isMistake(error) || (error instanceof Error && error.name === 'Inexcusable')) &&
+      this.#inexcusable.size < MAX_CLASSIFIED
+    )
+      this.#inexcusable.add(messageOf(error));
   }
 
   /** The messages that {@link classify} has noted, as details for the annotation that ends the run. */
-  get classified(): { unexpectedErrors?: string[]; violatingErrors?: string[] } {
+  get classified(): {
+    unexpectedErrors?: string[];
+    violatingErrors?: string[];
+    inexcusableErrors?: string[];
+  } {
     return {
       ...(this.#unexpected.size > 0 && { unexpectedErrors: [...this.#unexpected] }),
       ...(this.#violating.size > 0 && { violatingErrors: [...this.#violating] }),
+      ...(this.#inexcusable.size > 0 && { inexcusableErrors: [...this.#inexcusable] }),
     };
   }
 

@@ -6,7 +6,7 @@ import { memoryRecorder, type Recorder } from '../record/recorder.ts';
 import { realTime } from '../support/time-real.ts';
 import { checkProperties } from './properties.ts';
 
-const PLAN = { workload: { name: 'commands' }, requires: { hasProperties: true } } as Plan;
+const PLAN = { requires: { hasProperties: true } } as Plan;
 const FAILED = { violated: 'it ended with exit code 1', lastLines: ['k1 has two charges'] };
 
 /**
@@ -39,9 +39,7 @@ const declared: Step = [
 ];
 const driver = command(1, 'driver', undefined, 'k1');
 
-const judged = (...steps: readonly Step[]) => judgedWith(PLAN, steps);
-
-function judgedWith(plan: Plan, steps: readonly Step[]) {
+function judged(...steps: readonly Step[]) {
   let [now, fault] = [0, 0];
   const recorder = memoryRecorder({ ...realTime(), now: () => now });
   const details = { fault: 'kill', effect: 'n1', evidence: { outcome: 'confirmed', how: 'dead' } } as const;
@@ -55,7 +53,7 @@ function judgedWith(plan: Plan, steps: readonly Step[]) {
     record(recorder);
   }
   const { history, annotations } = withKnownAnnotations(readJsonl(recorder.text(), 'history.jsonl'));
-  const { checked, findings = [], results } = checkProperties(history, annotations, plan) ?? {};
+  const { checked, findings = [], results } = checkProperties(history, annotations, PLAN) ?? {};
   const missing = findings.filter(({ enough }) => !enough).map(({ what }) => what);
   return { valid: checked?.verdict.valid, missing, story: checked?.shown?.story, results };
 }
@@ -90,11 +88,15 @@ test('an exit code during a fault, or after a load that never worked, is neither
   );
 });
 
-test('a driver may fail only if a fault explains it', () => {
-  const failingAt = (at: number) =>
-    judged(declared, driver, command(at, 'driver', new Error()), command(31, 'check', true));
-  expect(failingAt(7).missing).toEqual([]);
-  expect(failingAt(20).missing).toEqual(['commands exited as expected']);
+test('a check that fails after the faults is a violation only if it also fails when it is repeated', () => {
+  const endingWith = (output: unknown) =>
+    judged(declared, driver, command(31, 'check', FAILED), command(33, 'check', output)).valid;
+  expect(endingWith(FAILED)).toBe(false);
+  expect(endingWith(true)).toBe('unknown');
+  expect(endingWith(new Error())).toBe('unknown');
+  expect(judged(declared, driver, command(31, 'check', { ...FAILED, isDoubtful: true })).valid).toBe(
+    'unknown',
+  );
 });
 
 test('assertions of different kinds may share a message, and an unmet `sometimes` is only listed', () => {
@@ -106,7 +108,6 @@ test('assertions of different kinds may share a message, and an unmet `sometimes
   expect(judged(driver, assertion(5.5, 'always', false)).valid).toBe(false);
 });
 
-const APPLICATION = { ...PLAN, workload: { name: 'application' } } as Plan;
 const invariant = (forEachKey?: true): Step => [
   0,
   (recorder) =>
@@ -157,17 +158,11 @@ test.each<readonly [string, readonly Step[], boolean | 'unknown', readonly strin
     [],
   ],
 ])('the verdict and the missing evidence of an application if %s', (_, steps, valid, missing) => {
-  expect(judgedWith(APPLICATION, steps)).toMatchObject({ valid, missing });
+  expect(judged(...steps)).toMatchObject({ valid, missing });
 });
 
-test('commands may fail from a second before a crash on, and at any time if crashes are allowed', () => {
-  const crash = (at: number): Step => [at, (recorder) => recorder.annotate('crash', 'n1 crashed', {})];
-  const steps = [declared, driver, command(20, 'driver', new Error()), CHECKED];
-  expect(judged(...steps, crash(21)).missing).toEqual([]);
-  expect(judged(...steps, crash(22)).missing).toEqual(['commands exited as expected']);
-  expect(judgedWith({ ...PLAN, requires: { ...PLAN.requires, allowCrashes: true } }, steps).missing).toEqual(
-    [],
-  );
-  // In the final phase, a crash no longer excuses a failed check.
-  expect(judged(declared, driver, crash(22), command(31, 'check', FAILED)).valid).toBe(false);
+test('a crash casts doubt on a failed check only until the final phase', () => {
+  const crash: Step = [22, (recorder) => recorder.annotate('crash', 'n1 crashed', {})];
+  expect(judged(declared, driver, crash, command(25, 'check', FAILED), CHECKED).valid).toBe('unknown');
+  expect(judged(declared, driver, crash, command(31, 'check', FAILED)).valid).toBe(false);
 });

@@ -20,11 +20,10 @@ import {
 import type { Plan } from '../record/plan.ts';
 import { disturbingFaults, recordedFaults } from '../record/recorded-faults.ts';
 import { PROPERTIES, type PropertyResult } from '../record/result.ts';
-import { COMMANDS, type Evaluation } from '../workload.ts';
+import type { Evaluation, Probe } from '../workload.ts';
 import type { Checked } from './checked.ts';
 import { operationsOf } from './counterexample.ts';
-import { overlapping } from './coverage.ts';
-import type { Mishap } from './explanations.ts';
+import { Explanations, type Mishap } from './explanations.ts';
 import type { Finding } from './finding.ts';
 import { count, moment, plural } from './operation-phrases.ts';
 import { leadUpOf } from './lead-up.ts';
@@ -36,12 +35,10 @@ export interface JudgedProperties {
   readonly results: readonly PropertyResult[];
   /** Findings that indicate whether the run tested the properties thoroughly enough to pass, one per requirement. */
   readonly findings: readonly Finding[];
-  /** What went wrong without an explanation, apart from the errors of operations, which `judgeErrors` examines. */
+  /** The errors that `judgeErrors` attributes to a fault, although they are of a kind that no fault explains. */
   readonly unexplained?: readonly Mishap[];
 }
 
-/** How many seconds services may need to reconnect after a fault. */
-const AFTERMATH_S = 10;
 /**
  * The number of actions that must succeed for a pass. For commands, one success is enough, because a command may be a
  * whole test suite.
@@ -85,22 +82,23 @@ interface Tally extends Declaration {
 export function checkProperties(
   history: History,
   annotations: readonly Annotation[],
-  plan?: Pick<Plan, 'workload' | 'requires'>,
+  plan?: Pick<Plan, 'requires'>,
 ): JudgedProperties | undefined {
   if (!annotations.some(({ name }) => name === 'property') && !plan?.requires.hasProperties) return undefined;
-  const run = new Evaluations(history, annotations, plan?.requires.hasProperties === true);
+  const run = new Evaluations(history, annotations, plan?.requires);
   const tallies = run.tallies.toSorted((a, b) => firstFailure(a) - firstFailure(b) || 0);
   const anomalies = tallies.map((tally) => anomaliesOf(tally, run));
   const results = tallies.map((tally, i) => resultOf(tally, run, anomalies[i]?.[0]));
   const parts = results.flatMap((result, i) => verdictOf(result, anomalies[i] ?? []) ?? []);
-  const findings = plan?.requires.hasProperties ? findingsOf(run, plan) : [];
-  if (parts.length === 0) return { results, findings };
+  const findings = plan?.requires.hasProperties ? findingsOf(run, plan.requires) : [];
+  const common = { results, findings, unexplained: plan?.requires.hasProperties ? run.wronglyExcused : [] };
+  if (parts.length === 0) return common;
   const all = anomalies.flat();
   const valid = all.length > 0 ? false : parts.every((part) => part.valid === true) || 'unknown';
   const verdict: Verdict = { checker: PROPERTIES, valid, anomalies: all, facts: {}, parts };
   const [anomaly] = all;
   const failure = tallies[0]?.failures.find(({ operation }) => operation === anomaly?.impossible);
-  if (anomaly === undefined || failure === undefined) return { checked: { verdict }, results, findings };
+  if (anomaly === undefined || failure === undefined) return { checked: { verdict }, ...common };
   const story = leadUpOf(anomaly, history, annotations, {
     at: failure.time,
     isCheck: (f) => run.isCheck(f),
@@ -108,11 +106,17 @@ export function checkProperties(
     lastLines: failure.lastLines,
   });
   const shown = { anomaly, ...operationsOf(anomaly, history), property: tallies[0]?.name, story };
-  return { checked: { verdict, shown }, results, findings };
+  return { checked: { verdict, shown }, ...common };
 }
 
 const isEvaluatedByOperations = ({ source }: Pick<Declaration, 'source'>): boolean =>
   source === 'invariant' || source === 'command';
+
+/** Returns whether a test consists of commands. The only other tests that are based on properties have invariants. */
+export const runsCommands = (
+  { hasProperties }: Plan['requires'],
+  properties: readonly Pick<Declaration, 'source'>[],
+): boolean => hasProperties === true && !properties.some(({ source }) => source === 'invariant');
 
 const firstFailure = ({ failures }: Tally): number => failures[0]?.time ?? Infinity;
 
@@ -125,17 +129,18 @@ class Evaluations {
   /** The time at which the final phase began, in nanoseconds. */
   readonly finalPhase: number;
   readonly hadFaults: boolean;
-  readonly #isDisturbed: Uint8Array;
+  /** The operations that ended with a programming error, or with another error that no fault explains. */
+  readonly inexcusable: readonly Operation[];
+  readonly #explanations: Explanations;
+  /** The last evaluation of each property. */
+  readonly #last: ReadonlyMap<string, Operation>;
   readonly #checks = new Map<string, Tally>();
 
-  constructor(history: History, annotations: readonly Annotation[], needsActions: boolean) {
+  constructor(history: History, annotations: readonly Annotation[], requires?: Plan['requires']) {
     const faults = disturbingFaults(recordedFaults(annotations));
     this.hadFaults = faults.length > 0;
     this.finalPhase = phaseAnnotation(annotations, 'final')?.time ?? Infinity;
-    this.#isDisturbed = overlapping(history, [
-      ...faults.map(({ from, to = Infinity }) => [from, to + AFTERMATH_S] as const),
-      ...annotationsNamed(annotations, 'crash').map(({ time }) => [time / 1e9 - 1, Infinity] as const),
-    ]);
+    this.#explanations = new Explanations(annotations, requires);
     const healed = faults.reduce((last, { to = Infinity }) => Math.max(last, to * 1e9), 0);
     // The map's key includes the assertion's origin (`source`) and kind as well as its message, because programs may
     // use the same message for different kinds of assertion.
@@ -155,20 +160,44 @@ class Evaluations {
     this.tallies = [...byName.values()];
     // The operations are needed only if some of them evaluate properties, or if the workload is based on properties.
     // Assertions are recorded as annotations, so they alone do not justify copying the history.
-    const operations = this.#checks.size > 0 || needsActions ? [...history] : [];
+    const operations = this.#checks.size > 0 || requires?.hasProperties ? [...history] : [];
     this.actions = operations.filter(({ f }) => !this.isCheck(f));
     this.actionsByKey = Map.groupBy(this.actions, ({ key }) => key);
+    this.#last = new Map(operations.map((operation) => [operation.f, operation]));
+    const inexcusable = new Set(annotationsNamed(annotations, 'phase').at(-1)?.details?.inexcusableErrors);
+    this.inexcusable = operations.filter(
+      ({ error }) => error !== undefined && inexcusable.has(error) && !this.#explanations.isExpected(error),
+    );
     const isLoadBroken = this.actions.length > 0 && this.actions.every(({ outcome }) => outcome !== 'ok');
     for (const operation of operations) this.#add(operation, isLoadBroken);
+  }
+
+  /** The {@link inexcusable} errors that happened close to a fault. */
+  get wronglyExcused(): readonly Mishap[] {
+    return this.inexcusable
+      .map(({ f, error = '', node, callTime }) => ({
+        what: f,
+        message: error,
+        node,
+        from: callTime,
+        to: callTime,
+      }))
+      .filter((mishap) => this.#explanations.explains(mishap));
   }
 
   isCheck(f: string): boolean {
     return this.#checks.has(f);
   }
 
-  /** Returns whether a fault or a crash could be the reason that an operation failed. */
-  isDisturbed({ id, callTime }: Operation): boolean {
-    return this.#isDisturbed[id] === 1 && callTime < this.finalPhase;
+  /**
+   * Returns whether a check may have failed only because the system was unavailable. After the faults, a failed check
+   * is repeated, and its failure is conclusive if the last execution fails too.
+   */
+  #mayBeUnavailability({ f, callTime, returnTime }: Operation): boolean {
+    if (callTime < this.finalPhase)
+      return this.#explanations.hasFaultCloseTo({ from: callTime, to: returnTime });
+    const { outcome, output, callTime: lastCall } = this.#last.get(f) as Operation;
+    return lastCall > callTime && (outcome !== 'ok' || output === true);
   }
 
   #add(operation: Operation, isLoadBroken: boolean): void {
@@ -178,9 +207,14 @@ class Evaluations {
     if (outcome !== 'ok') return void tally.errors.push(operation);
     if (output === true) tally.held++;
     else {
-      const { violated, lastLines } = Object(output) as Partial<Exclude<Evaluation, true>>;
+      const {
+        violated,
+        lastLines,
+        isDoubtful: wasCutOff,
+      } = Object(output) as Partial<Exclude<Evaluation, true>>;
       // An exit code does not distinguish a violated rule from an unreachable service.
-      const isDoubtful = tally.source === 'command' && (isLoadBroken || this.isDisturbed(operation));
+      const isDoubtful =
+        tally.source === 'command' && (wasCutOff || isLoadBroken || this.#mayBeUnavailability(operation));
       const failure = { time: returnTime, operation: id, key, seen: String(violated), lastLines };
       (isDoubtful ? tally.doubtful : tally.failures).push(failure);
       if (isDoubtful) return;
@@ -293,53 +327,82 @@ function verdictOf(result: PropertyResult, anomalies: readonly Anomaly[]): Verdi
  * Checks whether a run tested its properties thoroughly enough to pass, and returns one finding per requirement. This
  * applies to tests that consist of actions and invariants, and to tests that consist of commands.
  */
-function findingsOf(
-  run: Evaluations,
-  { workload, requires }: Pick<Plan, 'workload' | 'requires'>,
-): Finding[] {
-  const isCommands = workload.name === COMMANDS;
-  const succeeded = run.actions.filter(({ outcome }) => outcome === 'ok').length;
-  const [[neverOk, calls] = ['', []]] = [...Map.groupBy(run.actions, ({ f }) => f)].filter(([, all]) =>
+function findingsOf(run: Evaluations, requires: Plan['requires']): Finding[] {
+  const isCommands = runsCommands(requires, run.tallies);
+  const { load = [], probes = [] } = Object.groupBy(run.actions, ({ input }) => (input ? 'probes' : 'load'));
+  const succeeded = load.filter(({ outcome }) => outcome === 'ok').length;
+  const [[neverOk, calls] = ['', []]] = [...Map.groupBy(load, ({ f }) => f)].filter(([, all]) =>
     all.every(({ outcome }) => outcome !== 'ok'),
   );
   const checks = run.tallies.filter(isEvaluatedByOperations);
   const [doubt] = checks.flatMap(({ name, doubtful }) => doubtful.map((failure) => ({ name, ...failure })));
-  const [unexplained] = [
-    ...(requires.allowCrashes ? [] : run.actions.filter(({ outcome }) => outcome !== 'ok')),
-    ...checks.flatMap(({ errors }) => errors),
-  ].filter((operation) => !run.isDisturbed(operation));
   const [open] = checks.filter((tally) => run.uncheckedKeys(tally).length > 0);
+  const noun = isCommands ? 'driver' : 'action';
   const findings = [
     finding(
-      `each ${isCommands ? 'driver' : 'action'} succeeded`,
+      `each ${noun} succeeded`,
       neverOk !== '' && `${neverOk} never succeeded in ${plural(calls.length, 'call')}`,
       lastError(calls),
+      // If there were only a few calls, all of them may have coincided with faults.
+      calls.length >= LEAST_ACTIONS,
     ),
-    isCommands &&
-      finding(
-        'commands exited as expected',
-        unexplained && `${unexplained.f} failed although no fault was active`,
-        unexplained && ` It ${unexplained.error}.`,
-      ),
-    isCommands &&
-      finding(
-        'failed checks can be trusted',
-        doubt && `${doubt.name} failed at ${moment(doubt.time / 1e9)}, possibly because of a fault`,
-        ` Its output was: ${doubt?.seen}. A check should exit with 0 if it cannot reach a service during a fault.`,
-      ),
+    recoveryFinding(probes, noun, run),
     finding(
       'properties were checked after the faults',
       whyUnchecked(open, run),
       lastError(open?.errors ?? []),
+      open !== undefined,
     ),
+    inexcusableFinding(run, isCommands),
+    isCommands &&
+      finding(
+        'failed checks can be trusted',
+        doubt &&
+          `${doubt.name} failed at ${moment(doubt.time / 1e9)}, possibly because a service was unavailable`,
+        ` Its output was: ${doubt?.seen}. If a check cannot reach a service, the last thing that it prints should be that error.`,
+      ),
     !isCommands &&
       finding(
         `at least ${LEAST_ACTIONS} actions succeeded`,
         succeeded < LEAST_ACTIONS && `only ${plural(succeeded, 'action')} succeeded`,
         ' Try a longer --time.',
+        false,
       ),
   ];
   return findings.filter((one) => one !== false);
+}
+
+/**
+ * Checks that every action that had worked did so again in the end, through every replica. The final phase stops
+ * calling an action either when it has recovered, or after a failed call when its time has run out.
+ */
+function recoveryFinding(probes: readonly Operation[], noun: string, { hadFaults }: Evaluations): Finding {
+  const series = [...Map.groupBy(probes, ({ input }) => JSON.stringify(input)).values()];
+  const calls = series.find((all) => all.at(-1)?.outcome !== 'ok') ?? [];
+  const { action, via } = (calls[0]?.input ?? {}) as Partial<Probe>;
+  const failed = calls.filter(({ outcome }) => outcome !== 'ok').length;
+  const advice =
+    noun === 'action' && calls.at(-1)?.outcome === 'fail'
+      ? ' If such a refusal is a proper answer, as when a shop has sold out, make the action throw NotApplied.'
+      : '';
+  return finding(
+    `each ${noun} worked in the end`,
+    action !== undefined &&
+      `${action} no longer worked${via === undefined ? '' : ` through ${via}`} after the ${hadFaults ? 'faults' : 'load'} had ended`,
+    ` It had succeeded before, but now ${count(failed)} of ${plural(calls.length, 'call')} failed.${lastError(calls)}${advice}`,
+  );
+}
+
+function inexcusableFinding({ inexcusable }: Evaluations, isCommands: boolean): Finding {
+  const [first] = inexcusable;
+  const times = plural(inexcusable.filter(({ f }) => f === first?.f).length, 'time');
+  return finding(
+    isCommands ? 'commands reported no problems' : 'actions and invariants had no errors of their own',
+    first && `“${first.f}” failed ${times} in a way that a fault does not explain`,
+    isCommands
+      ? ` At ${moment((first?.callTime ?? 0) / 1e9)}, it ${first?.error}. If only a request has failed, a driver should print that error, or exit with a code other than 1.`
+      : ` The first error was “${first?.error}”. Either the function has a bug, or the system gave it unexpected data.`,
+  );
 }
 
 function whyUnchecked(open: Tally | undefined, run: Evaluations): string | false {
@@ -360,12 +423,18 @@ function lastError(operations: readonly Operation[]): string {
   return error === undefined ? '' : ` The last error was “${error}”.`;
 }
 
-const finding = (what: string, problem: string | false | undefined, more = ''): Finding => ({
+const finding = (
+  what: string,
+  problem: string | false | undefined,
+  more: string,
+  isBadNews = true,
+): Finding => ({
   what,
   required: 'yes',
   seen: problem ? 'no' : 'yes',
   enough: !problem,
   isBasic: true,
+  ...(isBadNews && { isBadNews }),
   shortfall: `${problem}.${more}`,
   ...(problem && { reason: problem }),
 });

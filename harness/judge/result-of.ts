@@ -6,7 +6,6 @@ import type { Plan } from '../record/plan.ts';
 import { leaves } from '../record/leaves.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
 import { shellPath } from '../support/source-location.ts';
-import { COMMANDS } from '../workload.ts';
 import { faultsOf } from './counterexample.ts';
 import { cutShortOf } from './cut-short.ts';
 import { findingsOf, requiredFindings, unseenLosses } from './evidence.ts';
@@ -14,7 +13,7 @@ import { groupsOf } from './explanations.ts';
 import { moment, plural } from './operation-phrases.ts';
 import { starvationFindings } from './overload.ts';
 import type { Finding } from './finding.ts';
-import type { JudgedProperties } from './properties.ts';
+import { runsCommands, type JudgedProperties } from './properties.ts';
 import { summarize } from './sentence.ts';
 import type { CutShort, HistoryStatistics } from './statistics.ts';
 import type { Checked } from './checked.ts';
@@ -89,7 +88,7 @@ export function resultOf(judged: ResultInput): Result {
       statistics,
       cutShort,
       swarm: plan.swarm,
-      requestedRate: requestedRateOf(plan, statistics),
+      requestedRate: requestedRateOf(plan, statistics, properties),
       properties: properties?.results,
       extents: violated?.verdict.extents ?? [],
       violation: shown,
@@ -125,10 +124,11 @@ export function resultOf(judged: ResultInput): Result {
  * operations, as a shrunk plan does. It is also undefined if the plan runs commands, whose duration is unpredictable.
  */
 function requestedRateOf(
-  { phases: [main], workload }: Plan,
+  { phases: [main], requires }: Plan,
   { phases }: HistoryStatistics,
+  properties: JudgedProperties | undefined,
 ): number | undefined {
-  if (workload.name === COMMANDS) return undefined;
+  if (runsCommands(requires, properties?.results ?? [])) return undefined;
   return main?.operations === undefined && phases.includes('main') ? main?.perSecond : undefined;
 }
 

@@ -66,9 +66,8 @@ export const loadWorkload = async (named: string, name = named): Promise<AnyWork
  */
 export async function bringsWorkload(specifier: string, system: System, name: string): Promise<boolean> {
   const own = workloadIn(system, name);
-  if (own === undefined || name === COMMANDS || !isPath(specifier) || systemFile(specifier) === undefined)
-    return false;
-  const builtIn = findFile('workload', name);
+  if (own === undefined || !isPath(specifier) || systemFile(specifier) === undefined) return false;
+  const builtIn = name === COMMANDS ? workloadFile(name) : findFile('workload', name);
   return builtIn === undefined || own !== (await importDefault(builtIn));
 }
 

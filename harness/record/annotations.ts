@@ -101,6 +101,11 @@ const anyAnnotation = v.variant('name', [
       unexpectedErrors: v.optional(list(string)),
       /** The messages of the errors that a client threw as a `Violation`. It is set only for the phase `end`. */
       violatingErrors: v.optional(list(string)),
+      /**
+       * The messages of programming errors, such as a `TypeError`, and of errors that were thrown as `Inexcusable`.
+       * It is set only for the phase `end`.
+       */
+      inexcusableErrors: v.optional(list(string)),
     }),
   }),
   // These three annotations record that a fault was injected, found no target, or was healed.

@@ -10,6 +10,7 @@ import {
   titleOf,
   WEAK_VARIANTS,
 } from './cells.ts';
+import { applicationsSection } from './applications.ts';
 import { ROWS, WITHOUT_ROWS, type Expected, type Row } from './expectations.ts';
 import { GAPS, isGap } from './gaps.ts';
 import { LASTING, MISTAKES, TIMINGS, VARIANTS, type Mistake, type Variant } from './store/mistakes.ts';
@@ -168,6 +169,8 @@ The exceptions are ${WEAK_VARIANTS.map(code).join(' and ')}, which are correct o
 ${bullets(VARIANTS, (name) => `In the store variant ${name},`)}
 
 ${troublesSection()}
+
+${applicationsSection()}
 
 ## Known gaps
 

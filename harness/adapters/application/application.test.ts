@@ -2,9 +2,70 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { application, type Application, type Check, type InvariantContext } from './application.ts';
-import { CallLog, evaluation } from './client.ts';
+import { CallLog, evaluation, resultOfAction } from './client.ts';
+import { Exchanges } from './exchanges.ts';
 
-const evaluate = (check: Check, exchanges = {}) => evaluation({ check }, exchanges, {} as InvariantContext);
+/** Returns the exchanges of a call that has received responses such as `POST orders 201`. The status 0 is no response. */
+function after(...responses: readonly string[]): Exchanges {
+  const exchanges = new Exchanges();
+  for (const response of responses) {
+    const [method = '', target = '', status] = response.split(' ');
+    if (status === '0') exchanges.failed({ method, target }, new Error('refused'));
+    else exchanges.answered({ method, target }, Number(status), response);
+  }
+  return exchanges;
+}
+
+const evaluate = (check: Check, ...responses: readonly string[]) =>
+  evaluation({ check }, after(...responses), {} as InvariantContext);
+
+const fails = () => assert.equal(2, 1);
+const failsInJest = () => {
+  throw Object.assign(new Error('expect(received).toBe(expected)'), { matcherResult: { pass: false } });
+};
+const returns = () => 'done';
+
+test.for<[string[], () => unknown, string]>([
+  [['POST a 201'], returns, 'ok'],
+  [['POST a 303'], returns, 'ok'],
+  [['GET a 404', 'PUT a 201'], returns, 'ok'],
+  [['DELETE a 204', 'GET a 404'], returns, 'ok'],
+  [['POST a 201', 'POST a 409'], returns, 'ok'],
+  [['POST a 429', 'POST a 201'], returns, 'ok'],
+  [['POST a 409'], returns, 'NotApplied'],
+  [['POST a 308'], returns, 'NotApplied'],
+  [['GET a 404'], returns, 'NotApplied'],
+  [['POST a 404', 'GET b 200'], returns, 'NotApplied'],
+  [['POST a 404'], () => JSON.parse('<html>') as unknown, 'NotApplied'],
+  [['POST a 201', 'POST b 409'], returns, 'Error'],
+  [['POST a 0', 'POST a 409'], returns, 'Error'],
+  [['POST a 408'], returns, 'Error'],
+  [['POST a 503'], returns, 'Error'],
+  [['POST a 201'], () => new Response(null, { status: 404 }), 'Error'],
+  [['POST a 201'], fails, 'Violation'],
+  [['POST a 201'], failsInJest, 'Violation'],
+  [['POST a 201'], () => expect(2).toBe(1), 'Violation'],
+  [['POST a 0', 'POST a 201'], fails, 'Inexcusable'],
+  [['POST a 429', 'POST a 201'], fails, 'Error'],
+  [['POST a 201', 'GET a 404'], fails, 'Violation'],
+  [['POST a 201', 'GET a 0'], fails, 'Error'],
+  [['POST a 429'], fails, 'NotApplied'],
+  [['POST a 409'], fails, 'NotApplied'],
+])('an action that has received %j ends as expected: %#', async ([responses, action, expected]) => {
+  const outcome = await resultOfAction(action, after(...responses), () => false).then(
+    () => 'ok',
+    ({ name }: Error) => name,
+  );
+  expect(outcome).toBe(expected);
+});
+
+test('an invariant has a result only if each of its requests was answered in the end', async () => {
+  expect(await evaluate(() => true, 'GET a 404', 'POST a 409')).toBe(true);
+  expect(await evaluate(() => true, 'GET a 0', 'GET a 200')).toBe(true);
+  await expect(evaluate(() => false, 'GET a 0', 'GET a 200')).rejects.toHaveProperty('name', 'Inexcusable');
+  for (const status of [409, 429, 503])
+    await expect(evaluate(() => true, `GET a ${status}`, 'GET b 200')).rejects.toThrow(`GET a ${status}`);
+});
 
 test.for<[Check, string]>([
   [() => false, 'the check returned false'],
@@ -22,7 +83,7 @@ test.for<[Check, string]>([
 test('a check that comes to no result is not a violation', async () => {
   await expect(evaluate(() => Promise.reject(new Error('refused')))).rejects.toThrow('refused');
   await expect(evaluate(() => assert.ifError(new Error('refused')))).rejects.toThrow('refused');
-  await expect(evaluate(() => false, { failure: new Error('refused') })).rejects.toThrow('refused');
+  await expect(evaluate(() => false, 'GET a 0')).rejects.toThrow('refused');
   await expect(evaluate((() => 0) as unknown as Check)).rejects.toThrow('it returned 0');
 });
 

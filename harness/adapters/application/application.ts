@@ -4,9 +4,10 @@
  */
 import type { ClientBinding } from '../../client.ts';
 import type { AnyWorkload } from '../../workload.ts';
+import { RECOVERY_MS } from '../recovery.ts';
 import { startApplication } from './client.ts';
 import { invariantsOf } from './definition.ts';
-import { FinalPhaseGenerator, RECOVERY_MS, Traffic } from './generators.ts';
+import { finalOperations, Traffic } from './generators.ts';
 import type { Application } from './types.ts';
 
 export type * from './types.ts';
@@ -49,9 +50,9 @@ export function application(definition: Application): ClientBinding {
         definition.idempotent,
       ),
     final: (_, __, main) =>
-      new FinalPhaseGenerator(invariants, main instanceof Traffic ? main : new Traffic([], [], 1)),
+      finalOperations(invariants, main instanceof Traffic ? main : new Traffic([], [], 1)),
     // A longer load phase leaves more keys to check, so the final phase is allowed more time.
-    finalWaitMs: (_, loadMs = 0) => RECOVERY_MS + longestWaitMs + invariants.length * loadMs + 60_000,
+    finalWaitMs: (_, loadMs = 0) => RECOVERY_MS + longestWaitMs + 2 * invariants.length * loadMs + 60_000,
     checkers: () => [],
   };
   return {

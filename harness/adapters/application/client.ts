@@ -1,15 +1,24 @@
-import { inspect } from 'node:util';
+import { inspect, stripVTControlCharacters } from 'node:util';
 import type { Key } from 'knossos-js';
 import type { Call, RunningSystem, StartedWorkload } from '../../client.ts';
-import { EnvironmentError } from '../../errors.ts';
+import { EnvironmentError, ExpectedError, Inexcusable, NotApplied, Violation } from '../../errors.ts';
 import { seeded } from '../../random.ts';
+import { isMistake } from '../../support/inspect-error.ts';
 import { deadline } from '../../time.ts';
-import type { Evaluation } from '../../workload.ts';
-import type { ActionCall, Application, InvariantContext } from './types.ts';
+import type { Evaluation, Probe } from '../../workload.ts';
+import type { ActionCall, ActionContext, Application, InvariantContext } from './types.ts';
 import type { NamedInvariant } from './definition.ts';
-import { quote, servicesFor, watchingRequests, type Exchanges } from './services.ts';
+import { Exchanges, isRefusal, StatusError } from './exchanges.ts';
+import { EVERY_REPLICA } from './generators.ts';
+import { quote, Routes, servicesFor } from './services.ts';
 
 const SETUP_MS = 120_000;
+
+/** The node of a client, and the names of all nodes that serve clients. */
+interface Place {
+  readonly own: string;
+  readonly all: readonly string[];
+}
 
 /** Runs the application's `setup` function, and returns the application's clients for one run. */
 export async function startApplication(
@@ -21,37 +30,77 @@ export async function startApplication(
   const random = seeded(run.seed).fork('clients');
   await setUp(definition, run);
   const log = new CallLog();
+  /** The replicas through which each action has succeeded. */
+  const replicasOf = new Map(Object.keys(definition.actions).map((name) => [name, new Set<string>()]));
 
-  const perform = async (action: string, node: string, { key, signal }: Call): Promise<unknown> => {
+  const perform = async (action: string, { own, all }: Place, call: Call): Promise<unknown> => {
+    const { key, signal } = call;
+    const probe = call.value as Probe | undefined;
     const end = log.begin(action, key);
+    const isIdempotent = definition.idempotent?.includes(action) === true;
+    const stream = isIdempotent ? `${action} ${key}` : `${action} ${key} ${log.size}`;
+    // The two copies of an idempotent call share their random numbers, but each chooses its own replicas.
+    const routes = new Routes(random.fork(`routes ${log.size}`), probe?.via);
+    const exchanges = new Exchanges();
+    const context: ActionContext = {
+      ...servicesFor(services, { random: random.fork(stream), signal }, routes, exchanges),
+      key: String(key),
+      get node() {
+        return routes.choose(all, own);
+      },
+    };
+    const replicas = replicasOf.get(action) as Set<string>;
     try {
-      const stream = definition.idempotent?.includes(action)
-        ? `${action} ${key}`
-        : `${action} ${key} ${log.size}`;
-      const context = { ...servicesFor(services, random.fork(stream), signal), node };
-      const result = await recordable(await definition.actions[action]?.({ ...context, key: String(key) }));
+      const sharesKey = (): boolean => (definition.callsPerKey ?? 1) > 1 || log.viewFromNow(key)().length > 1;
+      const result = await resultOfAction(() => definition.actions[action]?.(context), exchanges, sharesKey);
       end('ok', result);
+      if (probe) return { replicas: [...replicas].toSorted(), result };
+      for (const name of routes.chosen) replicas.add(name);
       return result;
     } catch (error) {
-      if (error instanceof Error && error.name === 'NotApplied') end('fail');
+      if (!isNotApplied(error)) throw error;
+      end('fail');
+      // The user has declared that this refusal is a proper answer, as when a shop has sold out, so the action works.
+      if (probe && !(error instanceof Refused) && exchanges.failure === undefined)
+        return { replicas: [...replicas].toSorted(), refused: error.message };
       throw error;
     }
   };
-  const evaluate = (invariant: NamedInvariant, node: string, { key, signal }: Call): Promise<Evaluation> => {
-    const exchanges: Exchanges = {};
+  const evaluate = async (
+    invariant: NamedInvariant,
+    { own, all }: Place,
+    call: Call,
+  ): Promise<Evaluation> => {
+    const { key, signal } = call;
     const calls = log.viewFromNow(key);
-    return evaluation(invariant, exchanges, {
-      ...servicesFor(services, random.fork(`${invariant.name} ${key} ${time.now()}`), signal, exchanges),
-      node,
-      calls,
-      get acknowledged() {
-        return calls().some(({ outcome }) => outcome === 'ok');
-      },
-      get key() {
-        if (key === undefined) throw new TypeError('an invariant that uses `key` needs `forEachKey: true`');
-        return String(key);
-      },
-    });
+    const stream = random.fork(`${invariant.name} ${key} ${time.now()}`);
+    const evaluateWith = (routes: Routes): Promise<Evaluation> => {
+      const exchanges = new Exchanges();
+      return evaluation(invariant, exchanges, {
+        ...servicesFor(services, { random: stream.fork('values'), signal }, routes, exchanges),
+        get node() {
+          return routes.choose(all, own);
+        },
+        calls,
+        get acknowledged() {
+          return calls().some(({ outcome }) => outcome === 'ok');
+        },
+        get key() {
+          if (key === undefined) throw new TypeError('an invariant that uses `key` needs `forEachKey: true`');
+          return String(key);
+        },
+      });
+    };
+    const routes = new Routes(stream);
+    const first = await evaluateWith(routes);
+    if (first !== true || call.value !== EVERY_REPLICA) return first;
+    const others = [...routes.possible].filter((name) => routes.chosen.size > 1 || !routes.chosen.has(name));
+    const results = await Promise.allSettled(others.map((via) => evaluateWith(new Routes(stream, via))));
+    for (const [i, result] of results.entries())
+      if (result.status === 'fulfilled' && result.value !== true)
+        return { ...result.value, violated: `at ${others[i]}, ${result.value.violated}` };
+    for (const result of results) if (result.status === 'rejected') throw result.reason as Error;
+    return true;
   };
   return {
     properties: invariants.map(({ name, kind, source, forEachKey, withinMs }) => ({
@@ -61,42 +110,102 @@ export async function startApplication(
       forEachKey,
       withinMs,
     })),
-    open: async ({ node: { name: node } }) =>
-      Object.fromEntries([
-        ...Object.keys(definition.actions).map((name) => [name, (call: Call) => perform(name, node, call)]),
-        ...invariants.map((one) => [one.name, (call: Call) => evaluate(one, node, call)]),
-      ]) as Awaited<ReturnType<StartedWorkload['open']>>,
+    async open({ node, nodes }) {
+      const place = { own: node.name, all: nodes.map(({ name }) => name) };
+      return Object.fromEntries([
+        ...Object.keys(definition.actions).map((name) => [name, (call: Call) => perform(name, place, call)]),
+        ...invariants.map((one) => [one.name, (call: Call) => evaluate(one, place, call)]),
+      ]) as Awaited<ReturnType<StartedWorkload['open']>>;
+    },
   };
+}
+
+/** The error of an action that has had no effect, because a service responded with a status such as 404 or 409. */
+class Refused extends NotApplied {}
+
+/** Errors are recognized by their names, because a user's file may import another copy of this package. */
+const isNotApplied = (error: unknown): error is Error =>
+  error instanceof Error && error.name === 'NotApplied';
+const isViolation = (error: unknown): boolean => error instanceof Error && error.name === 'Violation';
+
+/**
+ * Returns whether a healthy system responds with this status from time to time, because of a conflict, a failed
+ * precondition, a lock or a rate limit.
+ */
+const isRoutine = (status: number): boolean => [409, 412, 423, 425, 429].includes(status);
+
+/**
+ * Returns the error for a check that failed after it had repeated a request. The check may have relied on the failed
+ * attempt, so this is no violation. But it has received all of its data, so no fault excuses it either.
+ */
+const afterRetry = (seen: string): Error => new Inexcusable(`after a repeated request, ${seen}`);
+
+/**
+ * Calls an action, and resolves with its result in a form that the history can store. Rejects unless the system has
+ * acknowledged the call. The error is a `NotApplied` if the call has certainly had no effect.
+ *
+ * @param sharesKey returns whether other calls use the same key, which makes any refusal a normal event
+ */
+export async function resultOfAction(
+  action: () => unknown,
+  exchanges: Exchanges,
+  sharesKey: () => boolean,
+): Promise<unknown> {
+  const refused = ({ message, status }: StatusError): Error =>
+    exchanges.mayHaveWritten || status >= 500
+      ? new ExpectedError(message)
+      : new Refused(message, { unexpected: !isRoutine(status) && !sharesKey() });
+  let result: unknown;
+  try {
+    result = await exchanges.during(action);
+  } catch (error) {
+    if (isNotApplied(error) || isViolation(error)) throw error;
+    const { failure, refusal, lastStatus, lastAnswers } = exchanges;
+    // The action lacked some data, or its request conflicted with another one, so its own error proves nothing.
+    if (failure !== undefined && (isFailedAssertion(error) || isMistake(error)))
+      throw failure instanceof StatusError ? refused(failure) : (failure as Error);
+    if (isFailedAssertion(error)) {
+      if (lastStatus === 409) throw refused(new StatusError(lastAnswers.at(-1) as string, lastStatus));
+      const seen = [`an assertion failed: ${describeAssertion(error)}`, ...lastAnswers].join('; ');
+      throw exchanges.hasRetried ? afterRetry(seen) : new Violation(seen);
+    }
+    // An action that ignores the status is likely to stumble over the body of a refusal.
+    throw refusal === undefined ? error : refused(refusal);
+  }
+  if (exchanges.refusal !== undefined) throw refused(exchanges.refusal);
+  if (!(result instanceof Response)) return result;
+  const { status } = result;
+  if (isRefusal(status))
+    throw refused(
+      new StatusError(exchanges.lastAnswers.at(-1) ?? `the response has the status ${status}`, status),
+    );
+  // A `Response` object cannot be written as JSON.
+  const text = result.bodyUsed ? '' : await result.text();
+  try {
+    return { status, body: JSON.parse(text) as unknown };
+  } catch {
+    return { status, body: text };
+  }
 }
 
 async function setUp({ setup }: Application, { services, seed, time, signal }: RunningSystem): Promise<void> {
   if (setup === undefined) return;
+  const random = seeded(seed).fork('setup');
   using limit = deadline(time, SETUP_MS, signal);
   const givenUp = new Promise<never>((_, reject) =>
     limit.signal.addEventListener('abort', () => reject(limit.signal.reason as Error)),
   );
   try {
-    await Promise.race([givenUp, setup(servicesFor(services, seeded(seed).fork('setup'), limit.signal))]);
+    await Promise.race([
+      givenUp,
+      setup(servicesFor(services, { random, signal: limit.signal }, new Routes(random.fork('routes')))),
+    ]);
   } catch (cause) {
     const { message = String(cause), cause: reason } = Object(cause) as Partial<Error>;
     throw new EnvironmentError(
       `the application’s setup failed: ${message}${reason instanceof Error ? `: ${reason.message}` : ''}`,
       { hint: 'All nodes were ready. If a service needs longer to start, give it a health check.', cause },
     );
-  }
-}
-
-/**
- * Converts the result of an action into a value that the history can store. An action may return a `Response` object,
- * which cannot be written as JSON.
- */
-async function recordable(result: unknown): Promise<unknown> {
-  if (!(result instanceof Response)) return result;
-  const text = result.bodyUsed ? '' : await result.text();
-  try {
-    return { status: result.status, body: JSON.parse(text) as unknown };
-  } catch {
-    return { status: result.status, body: text };
   }
 }
 
@@ -111,19 +220,28 @@ export async function evaluation(
 ): Promise<Evaluation> {
   let problem: string;
   try {
-    const answer: unknown = await watchingRequests(exchanges, () => check(context));
+    const answer: unknown = await exchanges.during(() => check(context));
     if (answer !== undefined && typeof answer !== 'boolean')
       throw new TypeError(`it returned ${shown(answer)}, but it should return true or false, or use assert`);
     problem = answer === false ? 'the check returned false' : '';
   } catch (error) {
-    if (!isFailedAssertion(error)) throw error;
-    problem = describeAssertion(error);
+    if (isViolation(error)) throw error;
+    if (isFailedAssertion(error)) problem = describeAssertion(error);
+    else if (exchanges.failure !== undefined) problem = '';
+    // A fault may cut off a body, but it does not excuse a check that parses a page such as "not found" as its data.
+    else if (error instanceof SyntaxError && isRefusal(exchanges.lastStatus ?? 0))
+      throw new TypeError(`it ignored the status when ${exchanges.lastAnswers.at(-1)}`);
+    else throw error;
   }
-  // A request failed, and the user's check caught the error. The check did not receive the data that it requested, so
+  // A request failed, even if the user's check caught the error. The check did not receive the data that it requested, so
   // its conclusion cannot be trusted.
-  if (exchanges.failure !== undefined) throw exchanges.failure as Error;
+  const { failure } = exchanges;
+  if (failure instanceof StatusError && isRoutine(failure.status)) throw new NotApplied(failure.message);
+  if (failure !== undefined) throw failure as Error;
   if (problem === '') return true;
-  return { violated: [problem, ...(exchanges.lastAnswers ?? [])].join('; ') };
+  const violated = [problem, ...exchanges.lastAnswers].join('; ');
+  if (exchanges.hasRetried) throw afterRetry(violated);
+  return { violated };
 }
 
 interface AssertionError extends Error {
@@ -136,11 +254,14 @@ interface AssertionError extends Error {
 
 /**
  * Returns whether an error comes from an assertion that really failed. `assert.doesNotReject` and `assert.ifError` wrap
- * any error in an `AssertionError`, even a failure to reach a service, so wrapped errors do not count.
+ * any error in an `AssertionError`, even a failure to reach a service, so wrapped errors do not count. The errors of
+ * Node, Chai and Vitest have the same name, and those of Jest and Playwright have the field `matcherResult`.
  */
 const isFailedAssertion = (error: unknown): error is AssertionError =>
   error instanceof Error &&
-  error.name === 'AssertionError' &&
+  (error.name === 'AssertionError' ||
+    'matcherResult' in error ||
+    error.constructor.name === 'JestAssertionError') &&
   !((error as AssertionError).actual instanceof Error);
 
 /**
@@ -154,7 +275,10 @@ function describeAssertion({
   generatedMessage,
 }: AssertionError): string {
   if (!/^(deep)?(strict)?equal$|^==$/i.test(operator) || (actual === false && expected === true))
-    return quote(message).replace(/^The expression evaluated to a falsy value: (.*)/, '$1 failed');
+    return quote(stripVTControlCharacters(message)).replace(
+      /^The expression evaluated to a falsy value: (.*)/,
+      '$1 failed',
+    );
   const values = `expected ${shown(expected)}, but got ${shown(actual)}`;
   return generatedMessage === false ? `${quote(message.split('\n')[0] ?? '')}: ${values}` : values;
 }

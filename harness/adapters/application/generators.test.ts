@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { seeded } from '../../random.ts';
-import { FinalPhaseGenerator, Traffic } from './generators.ts';
+import { finalOperations, Traffic } from './generators.ts';
 
 const turn = { process: 0, node: 'api', time: 0, random: seeded(1) };
 
@@ -28,12 +28,12 @@ test.each([
   { answersAt: 30, checkedAt: 35 },
   { answersAt: Infinity, checkedAt: 65 },
 ])(
-  'if actions are answered again after $answersAt s, a limit of 5 s ends after $checkedAt s',
+  'if actions work again after $answersAt s, a limit of 5 s ends after $checkedAt s',
   ({ answersAt, checkedAt }) => {
     const traffic = new Traffic(['order', 'cancel'], [], 2);
     const { key } = traffic.next(turn) as { key: string };
-    for (const type of ['invoke', 'ok'] as const)
-      for (const f of ['order', 'cancel']) traffic.observe({ process: 0, type, f, key });
+    for (const f of ['order', 'cancel'])
+      for (const type of ['invoke', 'ok'] as const) traffic.observe({ process: 0, type, f, key });
     const invariant = {
       name: 'paid',
       kind: 'eventually',
@@ -41,7 +41,7 @@ test.each([
       forEachKey: true,
       withinMs: 5000,
     } as const;
-    const final = new FinalPhaseGenerator([invariant], traffic);
+    const final = finalOperations([invariant], traffic);
     const calls: { f: string; key: unknown; second: number }[] = [];
     for (let second = 0, next; next !== 'done';) {
       next = final.next({ ...turn, time: second * 1e9 });
@@ -49,25 +49,13 @@ test.each([
       if (typeof next === 'string') continue;
       calls.push({ f: next.f, key: next.key, second });
       for (const type of ['invoke', next.f === 'paid' || second >= answersAt ? 'ok' : 'info'] as const)
-        final.observe({ process: 0, type, f: next.f, key: next.key });
+        final.observe?.({ process: 0, type, f: next.f, key: next.key, value: { replicas: [] } });
     }
-    const { order = [], paid = [], cancel } = Object.groupBy(calls, ({ f }) => f);
-    expect(cancel).toBeUndefined();
-    expect(paid[0]?.second).toBe(checkedAt);
-    expect(paid.map((call) => call.key)).toEqual([key, ...order.map((call) => call.key)]);
+    const keysOf = (f: string): unknown[] => calls.filter((call) => call.f === f).map((call) => call.key);
+    expect(calls.find(({ f }) => f === 'paid')?.second).toBe(checkedAt);
+    expect(keysOf('paid')).toEqual([key, ...new Set(keysOf('order'))]);
+    // Canceling has worked only after an order, so it is tried only on a key that has one.
+    expect(keysOf('order')).toEqual(expect.arrayContaining(keysOf('cancel')));
+    expect(keysOf('cancel').length > 0).toBe(answersAt < Infinity);
   },
 );
-
-test.each([
-  ['could not connect is called again', { isUnsent: true }, 'order'],
-  ['was refused by the application has its answer', {}, undefined],
-] as const)('in the final phase, an action that %s', (_, details, expected) => {
-  const traffic = new Traffic(['order'], [], 1);
-  const { key } = traffic.next(turn) as { key: string };
-  for (const type of ['invoke', 'ok'] as const) traffic.observe({ process: 0, type, f: 'order', key });
-  const final = new FinalPhaseGenerator([], traffic);
-  expect(final.next({ ...turn, time: 0 })).toMatchObject({ f: 'order' });
-  final.observe({ process: 0, type: 'invoke', f: 'order' });
-  final.observe({ process: 0, type: 'fail', f: 'order', ...details });
-  expect((final.next({ ...turn, time: 10e9 }) as { f?: string }).f).toBe(expected);
-});

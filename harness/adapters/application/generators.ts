@@ -1,5 +1,6 @@
 import type { Key, Operations } from 'knossos-js';
 import type { Invocation, Observation, OperationGenerator, Property, Turn } from '../../workload.ts';
+import { PATIENCE_NS, Recovery, RETRY_NS } from '../recovery.ts';
 
 type Next = Invocation<Operations> | 'wait' | 'done';
 
@@ -9,8 +10,9 @@ type Next = Invocation<Operations> | 'wait' | 'done';
  */
 const CHECK_SHARE = 0.3;
 /**
- * The number of recently completed actions to remember. A per-key invariant is evaluated on the key of one of these
- * actions.
+ * The number of completed actions that count as recent. Half of the evaluations of a per-key invariant use the key of a
+ * recent action, because a write may take a moment to become visible. The other half use any key, because old data is
+ * stored in other places than new data.
  */
 const RECENT = 8;
 
@@ -23,15 +25,17 @@ const DUPLICATE_SHARE = 0.25;
  */
 export class Traffic implements OperationGenerator<Operations> {
   /**
-   * Maps each key to the first action that was invoked on it. The map is updated when an action is invoked rather than
-   * when it is generated, because `labrys shrink` skips some generated actions.
+   * The keys on which an action was invoked. A key is added when an action is invoked rather than when it is generated,
+   * because `labrys shrink` skips some generated actions.
    */
-  readonly keys = new Map<Key, string>();
+  readonly keys: Key[] = [];
   /**
-   * The actions that are known to work on an unused key, because each has succeeded at least once as the first action
-   * on a key. Any other action may have a prerequisite. For example, an order must be placed before it can be paid for.
+   * Maps each action that has succeeded to the shortest series of actions on one key that has ended in its success. An
+   * action may have prerequisites. For example, an order must be placed before it can be paid for.
    */
-  readonly independentActions = new Set<string>();
+  readonly steps = new Map<string, readonly string[]>();
+  /** The actions that have succeeded on each key, in order, and those that may have taken effect on it. */
+  readonly #actionsOn = new Map<Key, { readonly succeeded: Set<string>; readonly possible: string[] }>();
   readonly #actions: readonly string[];
   readonly #always: readonly Property[];
   readonly #callsPerKey: number;
@@ -63,7 +67,8 @@ export class Traffic implements OperationGenerator<Operations> {
     if (this.#always.length > 0 && random.fraction() < CHECK_SHARE) {
       const { name, forEachKey } = random.pick(this.#always);
       if (!forEachKey) return { f: name } as Next;
-      const key = this.#recent[random.below(this.#recent.length)];
+      const keys = random.fraction() < 0.5 ? this.#recent : this.keys;
+      const key = keys[random.below(keys.length)];
       if (key !== undefined) return { f: name, key } as Next;
     }
     const f = random.pick(this.#actions);
@@ -72,75 +77,61 @@ export class Traffic implements OperationGenerator<Operations> {
     return call;
   }
 
-  /** Returns a key that no call has used yet. This method must not be called until the main phase is over. */
+  /** Adds a key that no call has used yet, and returns it. This method must not be called until the main phase is over. */
   newKey(): Key {
     this.#calls += this.#callsPerKey;
-    return `k${Math.floor(this.#calls / this.#callsPerKey)}`;
+    const key = `k${Math.floor(this.#calls / this.#callsPerKey)}`;
+    this.keys.push(key);
+    return key;
   }
 
   observe({ type, f, key }: Observation<Operations>): void {
     if (key === undefined || !this.#actions.includes(f as string)) return;
-    if (!this.keys.has(key)) this.keys.set(key, f as string);
-    if (type === 'ok' && this.keys.get(key) === f) this.independentActions.add(f as string);
+    this.#learnSteps(type, f as string, key);
     if (type !== 'invoke' && this.#recent.push(key) > RECENT) this.#recent.shift();
     if (type !== 'info' || !this.#idempotent.includes(f as string) || this.#retried.has(`${f} ${key}`))
       return;
     this.#retried.add(`${f} ${key}`);
     this.#repeats.push({ f, key } as Next);
   }
+
+  #learnSteps(type: Observation<Operations>['type'], f: string, key: Key): void {
+    if (!this.#actionsOn.has(key)) this.keys.push(key);
+    const { succeeded, possible } = this.#actionsOn.get(key) ?? {
+      succeeded: new Set<string>(),
+      possible: [],
+    };
+    this.#actionsOn.set(key, { succeeded, possible });
+    if (type === 'invoke') possible.push(f);
+    if (type === 'fail') possible.splice(possible.lastIndexOf(f), 1);
+    if (type !== 'ok' || succeeded.has(f)) return;
+    const steps = [...new Set([...succeeded, ...possible.filter((other) => other !== f), f])];
+    if (steps.length <= (this.steps.get(f)?.length ?? Infinity)) this.steps.set(f, steps);
+    succeeded.add(f);
+  }
 }
 
-/** How long to wait before retrying an action or an evaluation that ended in an error, in nanoseconds. */
-const RETRY_NS = 1e9;
-/** How long the final phase keeps trying to evaluate an invariant without getting a result, in nanoseconds. */
-const GIVE_UP_NS = 20e9;
+/** How many calls in a row show that an action has recovered. */
+const STREAK = 10;
+/** The time between two evaluations of `always` invariants while the final phase waits, in nanoseconds. */
+const SAMPLE_NS = 1e9 / 15;
 
-/** How long the application may take to start responding again after the faults, in milliseconds. */
-export const RECOVERY_MS = 60_000;
+/** The input of an evaluation that must be repeated at every node or replica that the invariant could have asked. */
+export const EVERY_REPLICA = 'at every replica';
 
 /**
- * Generates the operations of the final phase. It first retries each action until the application responds, and only
- * then evaluates the invariants. This keeps the invariants' time limits from running out while a restarted database is
- * still replaying its log.
+ * Returns the generator of the final phase. It first retries each action until it works again, and only then evaluates
+ * the invariants. This keeps the invariants' time limits from running out while a restarted database is still replaying
+ * its log.
  */
-export class FinalPhaseGenerator implements OperationGenerator<Operations> {
-  readonly #invariants: readonly Property[];
-  readonly #traffic: Traffic;
-  readonly #unanswered: string[];
-  #checks: FinalChecks | undefined;
-  #giveUpAt: number | undefined;
-  /** The time at which the next action is due, or infinity while an action is in progress. */
-  #dueAt = 0;
-  #now = 0;
-
-  constructor(invariants: readonly Property[], traffic: Traffic) {
-    this.#invariants = invariants;
-    this.#traffic = traffic;
-    this.#unanswered = [...traffic.independentActions];
-  }
-
-  next(turn: Turn): Next {
-    if (this.#checks) return this.#checks.next(turn);
-    this.#now = turn.time;
-    this.#giveUpAt ??= turn.time + RECOVERY_MS * 1e6;
-    if (turn.time < this.#dueAt) return 'wait';
-    const [f] = this.#unanswered;
-    if (f !== undefined && turn.time < this.#giveUpAt) return { f, key: this.#traffic.newKey() } as Next;
-    this.#checks = new FinalChecks(this.#invariants, [...this.#traffic.keys.keys()]);
-    return this.#checks.next(turn);
-  }
-
-  observe(event: Observation<Operations>): void {
-    if (this.#checks) return this.#checks.observe(event);
-    this.#traffic.observe(event);
-    if (event.type === 'invoke') this.#dueAt = Infinity;
-    else if (event.type === 'info' || event.isUnsent) this.#dueAt = this.#now + RETRY_NS;
-    else {
-      this.#unanswered.shift();
-      this.#dueAt = 0;
-    }
-  }
-}
+export const finalOperations = (
+  invariants: readonly Property[],
+  traffic: Traffic,
+): OperationGenerator<Operations> =>
+  new Recovery(
+    { steps: traffic.steps, newKey: () => traffic.newKey(), streak: STREAK, concurrency: Infinity },
+    () => new FinalChecks(invariants, traffic.keys),
+  );
 
 /** The work that remains to be done for one invariant in the final phase, as a queue of evaluations. */
 interface Queue {
@@ -161,7 +152,8 @@ interface Queue {
 /**
  * Evaluates each invariant once, or once per key. If an invariant gives the system some time to settle, the evaluation
  * waits until all of that time has passed, because an earlier success might not last. For example, an order that has
- * been charged once may still be charged again by a late retry.
+ * been charged once may still be charged again by a late retry. The `always` invariants are evaluated before and after
+ * that wait, and on random keys during it.
  */
 class FinalChecks implements OperationGenerator<Operations> {
   readonly #queues: readonly Queue[];
@@ -172,34 +164,54 @@ class FinalChecks implements OperationGenerator<Operations> {
    * calls `next` after every operation, and several times a second for idle processes.
    */
   #now = 0;
-  #underWay = 0;
+  /** The queue of each evaluation that is in progress, by its process. A random sample has no queue. */
+  readonly #underWay = new Map<number, Queue | undefined>();
+  readonly #always: readonly Property[];
+  readonly #keys: readonly Key[];
+  readonly #waitNs: number;
+  #nextSample = 0;
 
   constructor(invariants: readonly Property[], keys: readonly Key[]) {
-    this.#queues = invariants.map(({ name, forEachKey, withinMs = 0 }) => {
-      const notBefore = withinMs * 1e6;
-      const tasks = (forEachKey ? keys : [undefined]).map((key) => ({ key, notBefore }));
-      return { name, tasks, head: 0, progressAt: notBefore };
-    });
+    this.#always = invariants.filter(({ kind }) => kind === 'always');
+    this.#keys = keys;
+    this.#waitNs = Math.max(0, ...invariants.map(({ withinMs = 0 }) => withinMs * 1e6));
+    this.#queues = invariants.flatMap(({ name, forEachKey, withinMs }) =>
+      [...new Set(withinMs === undefined ? [0, this.#waitNs] : [withinMs * 1e6])].map((notBefore) => {
+        const tasks = (forEachKey ? keys : [undefined]).map((key) => ({ key, notBefore }));
+        return { name, tasks, head: 0, progressAt: notBefore };
+      }),
+    );
   }
 
-  next(turn: Turn): Next {
-    const time = (this.#now = turn.time - (this.#began ??= turn.time));
+  next({ process, random, time: absolute }: Turn): Next {
+    const time = (this.#now = absolute - (this.#began ??= absolute));
     const open = this.#queues.filter(({ tasks, head }) => head < tasks.length);
     // The invariants take turns, so that an invariant whose evaluations hang does not block the others.
     const [queue] = open
       .filter(({ tasks, head }) => (tasks[head]?.notBefore as number) <= time)
       .toSorted((a, b) => a.head - b.head);
-    if (queue === undefined) return open.length === 0 && this.#underWay === 0 ? 'done' : 'wait';
-    return { f: queue.name, key: queue.tasks[queue.head++]?.key } as Next;
+    if (queue !== undefined) {
+      this.#underWay.set(process, queue);
+      return { f: queue.name, key: queue.tasks[queue.head++]?.key, value: EVERY_REPLICA } as Next;
+    }
+    if (open.length === 0) return this.#underWay.size === 0 ? 'done' : 'wait';
+    if (time >= this.#waitNs || time < this.#nextSample || this.#always.length * this.#keys.length === 0)
+      return 'wait';
+    // Make up for the samples of the last second at most, because idle processes get their turns in bursts.
+    this.#nextSample = Math.max(this.#nextSample, time - 1e9) + SAMPLE_NS;
+    this.#underWay.set(process, undefined);
+    const { name, forEachKey } = random.pick(this.#always);
+    return { f: name, key: forEachKey ? random.pick(this.#keys) : undefined, value: EVERY_REPLICA } as Next;
   }
 
-  observe({ type, f, key }: Observation<Operations>): void {
-    this.#underWay += type === 'invoke' ? 1 : -1;
-    const queue = this.#queues.find(({ name }) => name === f);
-    if (type === 'invoke' || queue === undefined) return;
+  observe({ process, type, key }: Observation<Operations>): void {
+    if (type === 'invoke') return;
+    const queue = this.#underWay.get(process);
+    this.#underWay.delete(process);
+    if (queue === undefined) return;
     const now = this.#now;
     if (type === 'ok') queue.progressAt = now;
-    else if (now - queue.progressAt < GIVE_UP_NS) queue.tasks.push({ key, notBefore: now + RETRY_NS });
+    else if (now - queue.progressAt < PATIENCE_NS) queue.tasks.push({ key, notBefore: now + RETRY_NS });
     else queue.head = queue.tasks.length;
   }
 }

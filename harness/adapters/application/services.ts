@@ -1,16 +1,10 @@
-import { AsyncLocalStorage } from 'node:async_hooks';
-import { subscribe } from 'node:diagnostics_channel';
 import type { Service } from '../../runtime.ts';
 import type { Random } from '../../random.ts';
+import { Exchanges, StatusError, unobserved } from './exchanges.ts';
 import type { Services } from './types.ts';
 
 /** The maximum number of characters of a response that an error message quotes. */
 const MAX_QUOTE = 300;
-/**
- * The number of responses that an error message quotes. An invariant often compares the responses of two services, and
- * either of them may be wrong.
- */
-const MAX_ANSWERS = 2;
 
 export const quote = (text: string): string => {
   const line = text
@@ -20,57 +14,36 @@ export const quote = (text: string): string => {
   return line.length > MAX_QUOTE ? `${line.slice(0, MAX_QUOTE)}…` : line;
 };
 
-/**
- * Collects the HTTP responses and errors from the services while a user's function, such as an invariant, is running.
- */
-export interface Exchanges {
-  /** The last few responses, each with its request, as in `GET payments/charges/k17 returned 200 {"count":2}`. */
-  lastAnswers?: readonly string[];
-  /** The error of the first request that failed. */
-  failure?: unknown;
-}
-
-const current = new AsyncLocalStorage<Exchanges>();
-let isSubscribed = false;
-
-interface Published {
-  readonly request: object;
-  readonly response?: { readonly statusCode: number };
-  readonly error?: unknown;
-}
-
-/**
- * Calls a function, and records in `exchanges` whether any of its HTTP requests fails. This includes requests that the
- * function makes with its own HTTP client.
- */
-export function watchingRequests<T>(exchanges: Exchanges, call: () => T): T {
-  if (!isSubscribed) {
-    isSubscribed = true;
-    // Remember which call of a user's function made each HTTP request. The caller cannot be determined from the
-    // asynchronous context of the response, because connections are shared and that context may belong to a different
-    // call.
-    const owners = new WeakMap<object, Exchanges | undefined>();
-    const onEnd = ({ request, response, error }: Published): void => {
-      const owner = owners.get(request);
-      const status = response?.statusCode ?? 0;
-      if (owner)
-        owner.failure ??= status >= 500 ? new Error(`a request got a response with status ${status}`) : error;
-    };
-    for (const name of ['undici:request:create', 'http.client.request.created'])
-      subscribe(name, (message) => owners.set((message as Published).request, current.getStore()));
-    for (const name of [
-      'undici:request:headers',
-      'undici:request:error',
-      'http.client.response.finish',
-      'http.client.request.error',
-    ])
-      subscribe(name, (message) => onEnd(message as Published));
-  }
-  return current.run(exchanges, call);
-}
-
 /** The HTTP status codes whose responses must not have a body. */
 const WITHOUT_BODY: ReadonlySet<number> = new Set([204, 205, 304]);
+const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
+/** The standard `fetch` follows the same number of redirects. */
+const MAX_REDIRECTS = 20;
+
+/** Decides which replica or node receives each request during one call of a user's function. */
+export class Routes {
+  /** The replicas that were chosen. */
+  readonly chosen = new Set<string>();
+  /** The replicas that could have been chosen. */
+  readonly possible = new Set<string>();
+  readonly #random: Random;
+  readonly #via: string | undefined;
+
+  /** @param via the replica to choose whenever it is among the candidates */
+  constructor(random: Random, via?: string) {
+    this.#random = random;
+    this.#via = via;
+  }
+
+  /** Returns one of the `names`. Unless a replica was prescribed, it is `usual`, or else a random one. */
+  choose(names: readonly string[], usual?: string): string {
+    if (names.length === 1) return names[0] as string;
+    const name = names.find((one) => one === this.#via) ?? usual ?? this.#random.pick(names);
+    this.chosen.add(name);
+    for (const one of names) this.possible.add(one);
+    return name;
+  }
+}
 
 /**
  * Creates the {@link Services} object for one call of a user's function. It records responses and errors in
@@ -78,16 +51,19 @@ const WITHOUT_BODY: ReadonlySet<number> = new Set([204, 205, 304]);
  */
 export function servicesFor(
   all: readonly Service[],
-  random: Random,
-  signal: AbortSignal,
-  exchanges: Exchanges = {},
+  { random, signal }: Pick<Services, 'random' | 'signal'>,
+  routes: Routes,
+  exchanges = new Exchanges(),
 ): Services {
+  // Ignore case, because `URL` converts host names to lowercase.
+  const named = (name: string): readonly Service[] =>
+    all.filter((one) => [one.name, one.replicaOf].some((own) => own?.toLowerCase() === name.toLowerCase()));
   const find = (name: string): Service => {
-    // Ignore case, because `URL` converts host names to lowercase.
-    const isIt = (one: string | undefined): boolean => one?.toLowerCase() === name.toLowerCase();
-    const found = all.filter((one) => isIt(one.name) || isIt(one.replicaOf));
-    if (found.length > 0) return random.pick(found);
-    throw new RangeError(`there is no service ${name}, only ${all.map((one) => one.name).join(', ')}`);
+    const found = named(name).map((one) => one.name);
+    if (found.length === 0)
+      throw new RangeError(`there is no service ${name}, only ${all.map((one) => one.name).join(', ')}`);
+    const chosen = routes.choose(found);
+    return all.find((one) => one.name === chosen) as Service;
   };
   const address: Services['address'] = (name, port) => {
     const service = find(name);
@@ -98,46 +74,84 @@ export function servicesFor(
       );
     return service.address(String(chosen));
   };
-  const noteAnswer = (answer: string): void => {
-    exchanges.lastAnswers = [...(exchanges.lastAnswers ?? []), answer].slice(-MAX_ANSWERS);
-  };
-  const noted = <T>(request: Promise<T>): Promise<T> =>
-    request.catch((error: unknown) => {
-      exchanges.failure ??= error;
-      throw error;
-    });
 
-  const send = async (given: string | URL, init: RequestInit = {}): Promise<Response> => {
+  /** Sends a request and follows its redirects, which may name a service just as the user's own URLs do. */
+  const follow = async (
+    given: string | URL,
+    init: RequestInit,
+    redirects = 0,
+  ): Promise<[Response, boolean]> => {
     const url = new URL(given);
-    const request = `${init.method ?? 'GET'} ${url.host}${url.pathname}${url.search}`;
     // Parse the port from the original string, because `URL` drops a port that is the default for its scheme.
     const [, port] = /^\w+:\/\/[^/?#]*:(\d+)(?:[/?#]|$)/.exec(String(given)) ?? [];
     const isAddress = /^[\d.]+$|^\[/.test(url.hostname);
     if (!isAddress) url.host = address(url.hostname, port);
-    const response = await fetch(url, {
-      ...init,
-      signal: init.signal ? AbortSignal.any([signal, init.signal]) : signal,
-    });
-    // Read the body here, so that a connection that breaks halfway through it counts as a failed request.
-    const body = await response.arrayBuffer();
+    const { method = 'GET', redirect = 'follow' } = init;
+    const response = await fetch(url, { ...init, redirect: redirect === 'follow' ? 'manual' : redirect });
+    const { status, headers } = response;
+    const location = redirect === 'follow' && REDIRECTS.has(status) ? headers.get('location') : null;
+    if (location === null) return [response, false];
+    await response.arrayBuffer();
+    const next = new URL(location, url);
+    const isInside = /^[\d.]+$|^\[/.test(next.hostname) || named(next.hostname).length > 0;
+    if (!isInside)
+      throw new Error(`${method} ${String(given)} was redirected to ${next.host}, which is no service`);
+    if (redirects === MAX_REDIRECTS) throw new Error(`${method} ${String(given)} was redirected too often`);
+    const becomesGet = status === 303 ? method !== 'HEAD' : status < 303 && /^post$/i.test(method);
+    const [last, wasDone] = await follow(
+      next,
+      becomesGet ? { ...init, method: 'GET', body: null } : init,
+      redirects + 1,
+    );
+    return [last, wasDone || becomesGet];
+  };
+  const send = async (given: string | URL, init: RequestInit = {}): Promise<Response> => {
+    const { host, pathname, search } = new URL(given);
+    const request = { method: init.method ?? 'GET', target: `${host}${pathname}${search}` };
+    const stop = init.signal ? AbortSignal.any([signal, init.signal]) : signal;
+    let response, body, mayBeDone;
+    try {
+      [response, mayBeDone] = await follow(given, { ...init, signal: stop });
+      // Read the body here, so that a connection that breaks halfway through it counts as a failed request.
+      body = await response.arrayBuffer();
+    } catch (error) {
+      exchanges.failed(request, error);
+      throw error;
+    }
     const { status, statusText, headers } = response;
     const text = quote(Buffer.from(body).toString('utf8', 0, 4 * MAX_QUOTE));
-    const answer = `${request} returned ${status} ${text}`.trimEnd();
-    if (status >= 500) throw new Error(answer);
-    noteAnswer(answer);
+    const answer = `${request.method} ${request.target} returned ${status} ${text}`.trimEnd();
+    if (status >= 500) {
+      const error = new StatusError(answer, status);
+      exchanges.failed(request, error);
+      throw error;
+    }
+    exchanges.answered(request, status, answer);
+    // If a write was redirected to a page with its result, the status of that page says nothing about the write.
+    exchanges.mayHaveWritten ||= mayBeDone;
     return new Response(WITHOUT_BODY.has(status) ? null : body, { status, statusText, headers });
   };
-  const run = async (name: string, command: readonly string[]): Promise<string> => {
-    const service = find(name);
-    if (service.exec === undefined) throw new TypeError(`this runtime cannot run programs inside ${name}`);
-    const { stdout } = await service.exec(command, signal);
-    noteAnswer(`${command[0]} in ${name} printed ${quote(stdout) || 'nothing'}`);
-    return stdout.trim();
+  const exec: Services['exec'] = async (name, command) => {
+    exchanges.mayHaveWritten = true;
+    try {
+      const service = find(name);
+      if (service.exec === undefined) throw new TypeError(`this runtime cannot run programs inside ${name}`);
+      const { stdout } = await service.exec(command, signal);
+      exchanges.note(`${command[0]} in ${name} printed ${quote(stdout) || 'nothing'}`);
+      return stdout.trim();
+    } catch (error) {
+      exchanges.failed({ method: 'exec', target: name }, error);
+      throw error;
+    }
   };
   return {
-    fetch: (url, init) => noted(send(url, init)),
-    exec: (name, command) => noted(run(name, command)),
-    address,
+    fetch: (url, init) => unobserved(() => send(url, init)),
+    exec,
+    address(name, port) {
+      // Labrys cannot see what the user's own driver does with the address.
+      exchanges.mayHaveWritten = true;
+      return address(name, port);
+    },
     signal,
     random,
   };

@@ -44,8 +44,8 @@ export interface ActionCall {
   readonly key: Key;
   /**
    * The outcome of the call as of the moment when Labrys began to evaluate the invariant. It is `ok` if the action had
-   * returned by then, and `fail` if it had thrown `NotApplied`. In every other case it is `unknown`, which means that
-   * the call may or may not have taken effect.
+   * succeeded by then. It is `fail` if the action had thrown `NotApplied`, or if a 4xx status had refused all of its
+   * writes. In every other case it is `unknown`, which means that the call may or may not have taken effect.
    */
   readonly outcome: 'ok' | 'fail' | 'unknown';
   /** The action's return value, if the outcome is `ok`. */
@@ -69,8 +69,9 @@ export interface InvariantContext extends ActionContext {
 
 /**
  * A function that evaluates an invariant once. The invariant is violated if the function returns `false`, or if it
- * fails an assertion from `node:assert` or Chai. If it throws any other error, or if an HTTP request or an `exec` fails
- * during the call, the invariant could not be evaluated, which never counts as a violation.
+ * fails an assertion from `node:assert`, Chai, Vitest or Jest. If it throws any other error, or if an HTTP request or an
+ * `exec` fails during the call, the invariant could not be evaluated, which never counts as a violation. A request also
+ * fails if its status says to try again later, as 429 and 503 do.
  */
 export type Check = (context: InvariantContext) => Promise<boolean | void> | boolean | void;
 
@@ -79,7 +80,7 @@ export type Invariant = {
   readonly forEachKey?: boolean;
 } & (
   | {
-      /** A check that is evaluated repeatedly during the faults, and once more after they have ended. */
+      /** A check that is evaluated repeatedly during the faults, and again after they have ended. */
       readonly always: Check;
     }
   | {
@@ -100,8 +101,9 @@ export interface Application {
   readonly setup?: (services: Services) => Promise<unknown>;
   /**
    * The actions that the application's users perform. Labrys chooses an action at random for each call. If the action
-   * returns, it has succeeded, and its result is recorded as JSON. If it throws `NotApplied`, it had no effect. After
-   * any other error, its outcome is unknown.
+   * returns, it has succeeded, and its result is recorded as JSON, unless its last write was refused with a 4xx status.
+   * If it throws `NotApplied`, it had no effect. A failed assertion is a violation. After any other error, its outcome
+   * is unknown.
    */
   readonly actions: Readonly<Record<string, (context: ActionContext) => Promise<unknown>>>;
   /**
@@ -118,7 +120,7 @@ export interface Application {
   /**
    * The names of the actions that are safe to repeat, for example because they send the key as an idempotency key.
    * Labrys sends some calls to these actions twice, either immediately or after the first call has ended without a
-   * response. Both calls use the same key and the same random numbers.
+   * response. Both calls use the same key and the same random numbers, but they may go to different replicas.
    */
   readonly idempotent?: readonly string[];
 }

@@ -6,8 +6,8 @@ import { expect, onTestFinished, test } from 'vitest';
 import { seeded } from '../../random.ts';
 import { startProgram } from '../../support/start-program.ts';
 import { realTime } from '../../support/time-real.ts';
-import { meaningOf, untilEnded } from './execute.ts';
-import { Drivers, isDriver, roleOf, ROLES, selectCommands } from './schedule.ts';
+import { meaningOf, reportsProblem, untilEnded } from './execute.ts';
+import { Drivers, finalCommands, isDriver, roleOf, ROLES, selectCommands } from './schedule.ts';
 import { commandsIn } from './templates.ts';
 
 test('commands run only beside those that their roles allow', () => {
@@ -35,20 +35,56 @@ test('commands run only beside those that their roles allow', () => {
   );
 });
 
-async function run(script: string, limitMs = 60_000) {
+async function endingOf(script: string, limitMs = 60_000) {
   const program = startProgram(['sh', '-c', script]);
   const started = { ...program, kill: () => program.signal('SIGKILL') };
-  return meaningOf(
-    'finally_check',
-    await untilEnded(started, limitMs, realTime(), new AbortController().signal),
-  );
+  return await untilEnded(started, limitMs, realTime(), new AbortController().signal);
 }
+
+const run = async (script: string, limitMs?: number) => meaningOf(await endingOf(script, limitMs));
+
+const REFUSED = 'echo "curl: (7) Failed to connect to api port 80" >&2';
+
+test.for<[string, boolean]>([
+  ['echo "k7 has two numbers"; exit 1', true],
+  ['echo "k7 has two numbers"; exit 3', false],
+  ['exit 1', false],
+  ['echo "placing an order"; exit 1', false],
+  [`${REFUSED}; exit 1`, false],
+  ['echo "the request timed out"; exit 1', false],
+])('whether a driver that runs `%s` reports a problem: %s', async ([script, expected]) => {
+  expect(reportsProblem(await endingOf(script), (line) => line === 'placing an order')).toBe(expected);
+});
+
+test('the final phase repeats a driver for a minute at each node, and then a check for 20 s', () => {
+  const selected = { first: undefined, drivers: ['serial_driver_a'], checks: ['finally_a', 'finally_b'] };
+  const drivers = new Drivers(selected, 1, Infinity);
+  for (const type of ['invoke', 'ok'] as const) drivers.observe({ process: 0, type, f: 'serial_driver_a' });
+  const final = finalCommands(selected, drivers, (check) => check === 'finally_a');
+  const lastCalls: Record<string, number> = {};
+  for (let second = 0, next; next !== 'done';) {
+    next = final.next({ process: 0, node: 'n1', time: second * 1e9, random: seeded(1) });
+    if (next === 'wait') second++;
+    if (typeof next === 'string') continue;
+    const name = (next.value as { via?: string } | undefined)?.via ?? next.f;
+    lastCalls[name] = second;
+    const type = name === 'n2' ? 'info' : 'ok';
+    final.observe?.({ process: 0, type, f: next.f, value: { replicas: ['n1', 'n2'] } });
+  }
+  expect(lastCalls).toEqual({ serial_driver_a: 0, n1: 0, n2: 60, finally_a: 80, finally_b: 80 });
+});
 
 test.for([
   ['head -c 3000000 /dev/urandom', 'ok'],
   ['echo "order k7: not found"; exit 1', 'failed'],
   ['head -c 3000 /dev/urandom; exit 1', 'error'],
   ['printf "Bestellung f\\374r k7 fehlt"; exit 1', 'failed'],
+  [`${REFUSED}; exit 1`, 'error'],
+  [`${REFUSED}; echo "k7 is gone"; exit 1`, 'failed'],
+  [`${REFUSED}; echo "k7 is gone" >&2; exit 1`, 'failed'],
+  ['echo "{}"; echo "curl: (22) The requested URL returned error: 503" >&2; exit 22', 'error'],
+  ['echo "curl: (22) The requested URL returned error: 404" >&2; exit 22', 'failed'],
+  ['echo "k7 has a total of 503"; exit 1', 'failed'],
   ['if then', 'error'],
   ['[ "$(no-such-program)" = 1 ]', 'error'],
   ['set -u; echo $NO_SUCH_VARIABLE', 'error'],

@@ -3,7 +3,6 @@ import type { ExitStatus, StartedProgram } from '../../runtime.ts';
 import { errorLine } from '../../support/inspect-error.ts';
 import { exitDescription, excerptOf, SEARCHED_LINES } from '../../support/last-output.ts';
 import type { Time } from '../../time.ts';
-import { roleOf } from './schedule.ts';
 
 /** Describes how one execution of a command terminated. */
 export interface Ending extends Partial<ExitStatus> {
@@ -11,12 +10,31 @@ export interface Ending extends Partial<ExitStatus> {
   readonly isLate: boolean;
   /** The last lines of the command's output, from both stdout and stderr. */
   readonly lines: readonly string[];
+  /**
+   * The lines that the command printed just before its output ended, with one list for each stream that has any. It is
+   * unknown which of the two streams was written last.
+   */
+  readonly lastWords: readonly (readonly string[])[];
 }
 
 /** The maximum amount of output that is retained for one execution of a command, in bytes. */
 const MAX_OUTPUT = 1 << 20;
 /** How long to wait for a program to exit after it has been killed. */
 const KILL_MS = 5000;
+/** Output belongs to a command's last words if it arrived at most this many nanoseconds before the end of all output. */
+const LAST_WORDS_NS = 200e6;
+
+interface Chunk {
+  readonly data: Uint8Array;
+  readonly stream: unknown;
+  readonly at: number;
+}
+
+const linesOf = (chunks: readonly Chunk[]): string[] =>
+  String(Buffer.concat(chunks.map(({ data }) => data)))
+    .split('\n')
+    .filter((line) => line.trim() !== '')
+    .slice(-SEARCHED_LINES);
 
 /** Waits for a program to exit. The program is killed after `limitMs` milliseconds, or when `signal` is aborted. */
 export async function untilEnded(
@@ -25,13 +43,13 @@ export async function untilEnded(
   time: Time,
   signal: AbortSignal,
 ): Promise<Ending> {
-  const chunks: Uint8Array[] = [];
+  const chunks: Chunk[] = [];
   let bytes = 0;
   const read = async (stream: AsyncIterable<Uint8Array>): Promise<void> => {
     for await (const chunk of stream) {
-      chunks.push(chunk);
+      chunks.push({ data: chunk, stream, at: time.now() });
       for (bytes += chunk.length; bytes > MAX_OUTPUT && chunks.length > 1;)
-        bytes -= chunks.shift()?.length ?? 0;
+        bytes -= chunks.shift()?.data.length ?? 0;
     }
   };
   // Ignore read errors, because a stream ends with an error if a child of the program keeps it open.
@@ -46,10 +64,14 @@ export async function untilEnded(
   using _ = addAbortListener(signal, kill);
   const status = await Promise.race([output.then(() => program.ended), givenUp.promise]);
   for (const timer of timers) timer.cancel();
-  const lines = String(Buffer.concat(chunks))
-    .split('\n')
-    .filter((line) => line.trim() !== '');
-  return { ...status, isLate, lines: lines.slice(-SEARCHED_LINES) };
+  const last = chunks.filter(({ at }) => at >= (chunks.at(-1) as Chunk).at - LAST_WORDS_NS);
+  const lastWords = [...Map.groupBy(last, ({ stream }) => stream).values()].map(linesOf);
+  return {
+    ...status,
+    isLate,
+    lines: linesOf(chunks),
+    lastWords: lastWords.filter(({ length }) => length > 0),
+  };
 }
 
 /**
@@ -67,8 +89,47 @@ const BROKEN = new RegExp(
     .map(({ source }) => source)
     .join('|'),
 );
-const UNREACHABLE =
-  /connection (refused|reset)|\bE(CONNREFUSED|CONNRESET|NOTFOUND|HOSTUNREACH)\b|could not resolve host|failed to connect|no route to host/i;
+/** Matches the messages of a program that could not reach a service, or that was told to try again later. */
+const UNREACHABLE = new RegExp(
+  [
+    /connection (refused|reset|timed out|aborted)|\bE(CONNREFUSED|CONNRESET|NOTFOUND|HOSTUNREACH|TIMEDOUT)\b/,
+    /could not resolve host|failed to connect|no route to host|closed (the )?connection|socket hang up|other side closed/,
+    /\bcurl: \((6|7|18|28|52|55|56)\)|read timed out/,
+    /(returned error:|HTTP Error|HTTP\/[\d.]+|\bstatus( code)?:?) (5\d\d|408|409|429)\b|\b5\d\d Server Error/,
+    /service unavailable|bad gateway|gateway time-?out|too many requests/,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+  'i',
+);
+/** Matches the many other ways in which a driver command may say that one of its requests did not succeed. */
+const FAILED_REQUEST =
+  /connect|time(d |-)?out|deadline|unavailable|unreachable|refused|broken pipe|socket|\bEOF\b|\bno (reply|response|answer)|\bcurl: \(|HTTP ?Error|shutting down|starting up|try again|\b(got|returned|answered|HTTP|code) (000|50[0234]|409|429)\b/i;
+
+const isUnreachable = (line: string): boolean => UNREACHABLE.test(line.slice(0, 1000));
+
+/** Returns the last message in a program's output, together with the stack trace that follows it. */
+function lastMessage(lines: readonly string[]): readonly string[] {
+  const stacks = lines.findIndex((line) => /^goroutine \d+ \[/.test(line));
+  const isMessage = (line: string, i: number): boolean =>
+    (stacks === -1 || i < stacks) && !/^(\s|[})\]]$|Node\.js v\d|exit status \d)/.test(line);
+  return lines.slice(Math.max(0, lines.findLastIndex(isMessage)));
+}
+
+/**
+ * Returns whether a driver command that has failed says that it saw something wrong, rather than that a request did not
+ * succeed. Such a command exits with 1, and its last words are a message of its own.
+ *
+ * @param isUsual returns whether the command also prints this line when it succeeds
+ */
+export function reportsProblem({ code, lastWords }: Ending, isUsual: (line: string) => boolean): boolean {
+  const lines = lastWords.flat();
+  return (
+    code === 1 &&
+    !lines.every(isUsual) &&
+    !lines.some((line) => isUnreachable(line) || FAILED_REQUEST.test(line.slice(0, 1000)))
+  );
+}
 
 /**
  * Returns whether a large part of a command's output is not valid UTF-8. Such output is not evidence of a violation,
@@ -81,15 +142,17 @@ const isGarbage = (text: string): boolean => text.split('\uFFFD').length - 1 > t
  * code reports a failure, and `error` if it never got far enough to say anything about the system. The field `what`
  * completes a sentence that begins with the command's name.
  */
-export function meaningOf(name: string, ending: Ending): Meaning {
-  const { code, isLate, lines } = ending;
+export function meaningOf(ending: Ending): Meaning {
+  const { code, isLate, lines, lastWords } = ending;
   const lastLines = excerptOf(lines);
+  const isDoubtful = code !== 0 && lines.some(isUnreachable);
   const meaning = (kind: Meaning['kind'], brief: string, line?: string): Meaning => ({
     kind,
     outcome: kind === 'ok' || kind === 'failed' ? kind : 'error',
     brief,
     what: line === undefined ? brief : `${brief}: ${excerptOf([line])[0]}`,
     lastLines,
+    isDoubtful,
   });
   const ended = `terminated${exitDescription(ending)}`;
   if (isLate)
@@ -105,13 +168,14 @@ export function meaningOf(name: string, ending: Ending): Meaning {
     return meaning('broken', `printed something that is not text, and ${ended}`);
   // Shells and container engines report death by a signal as the exit code 128 plus the signal's number.
   if (code === undefined || (code > 128 && code < 160)) return meaning('signal', ended, errorLine(lastLines));
-  // If an `eventually_` command cannot reach a service, that counts as a failed check, because the purpose of these
-  // commands is to verify that the system is available again after the faults.
-  const unreachable =
-    roleOf(name) === 'eventually' ? undefined : lastLines.findLast((line) => UNREACHABLE.test(line));
-  if (unreachable !== undefined)
-    return meaning('unreachable', `could not reach a service, and ${ended}`, unreachable);
-  return meaning('failed', ended, errorLine(lastLines));
+  // Only the last message tells why the command gave up, because it may have recovered from an earlier error. An exit
+  // code other than 1 comes from the program that printed the error, as in `curl … || exit`.
+  const reasons = lastWords.map((words) => lastMessage(words).findLast(isUnreachable));
+  const reason = reasons.find((line) => line !== undefined);
+  if (reason !== undefined && (code !== 1 || !reasons.includes(undefined)))
+    return meaning('unreachable', `could not reach a service, and ${ended}`, reason);
+  const last = lastWords.find((_, i) => reasons[i] === undefined) ?? [];
+  return meaning('failed', ended, errorLine(isDoubtful ? lastMessage(last) : lastLines));
 }
 
 export interface Meaning {
@@ -121,4 +185,6 @@ export interface Meaning {
   /** A description of how the command terminated. Unlike `what`, it does not quote the command's output. */
   readonly brief: string;
   readonly lastLines: readonly string[];
+  /** True if the command did not succeed, and any of its output says that it could not reach a service. */
+  readonly isDoubtful: boolean;
 }

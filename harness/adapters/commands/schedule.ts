@@ -2,6 +2,7 @@
 import type { Operations } from 'knossos-js';
 import type { Random } from '../../random.ts';
 import type { Invocation, Observation, OperationGenerator, Turn } from '../../workload.ts';
+import { PATIENCE_NS, Recovery, RETRY_NS } from '../recovery.ts';
 
 export const ROLES = [
   'first',
@@ -61,6 +62,8 @@ const ANYTIME_SHARE = 0.25;
  * Generates the operations of the main phase for a test template. Every execution of a driver command gets its own key.
  */
 export class Drivers implements OperationGenerator<Operations> {
+  /** The driver commands that have succeeded, except for a `singleton_driver_` command, which runs only once. */
+  readonly repeatable = new Set<string>();
   readonly #drivers: readonly string[];
   readonly #anytime: readonly string[];
   readonly #parallel: number;
@@ -100,26 +103,49 @@ export class Drivers implements OperationGenerator<Operations> {
     if (type === 'invoke') return void this.#running.push(f as string);
     this.#running.splice(this.#running.indexOf(f as string), 1);
     this.#hasSingletonEnded ||= roleOf(f as string) === 'singleton_driver';
+    if (type === 'ok' && named([f as string], 'parallel_driver', 'serial_driver').length > 0)
+      this.repeatable.add(f as string);
   }
 }
 
+/** How many executions in a row show that a driver command works again. */
+const STREAK = 3;
+
+/** The input of the final execution of a check, which is not repeated if it fails. */
+export const LAST_ATTEMPT = 'last attempt';
+
 /**
- * Returns the generator for the final phase, which runs each of the template's checking commands once, one after
- * another. A template without checking commands must have its assertions in the driver commands, which generate the
- * load. In that case, the driver commands run once more instead, except for a `singleton_driver_` command.
+ * Returns the generator for the final phase, which runs one command at a time. It repeats the driver commands until
+ * they work again, and then runs each of the template's checks. A check is repeated for a while if `mayPassLater`
+ * returns true after it has ended.
  */
 export function finalCommands(
-  { drivers, checks }: SelectedCommands,
-  nextKey: () => string,
+  { checks }: SelectedCommands,
+  drivers: Drivers,
+  mayPassLater: (check: string) => boolean,
 ): OperationGenerator<Operations> {
-  const left = [...(checks.length > 0 ? checks : named(drivers, 'parallel_driver', 'serial_driver'))];
-  let isRunning = false;
-  return {
-    next() {
-      if (isRunning) return 'wait';
-      const f = left.shift();
-      return f === undefined ? 'done' : ({ f, key: isDriver(f) ? nextKey() : undefined } as Next);
+  const steps = new Map([...drivers.repeatable].map((name) => [name, [name]]));
+  const left = [...checks];
+  let [now, dueAt] = [0, 0];
+  /** The time at which the current check first ran. */
+  let began: number | undefined;
+  let isLast = false;
+  return new Recovery({ steps, newKey: () => drivers.nextKey(), streak: STREAK, concurrency: 1 }, () => ({
+    next({ time }) {
+      now = time;
+      if (time < dueAt) return 'wait';
+      if (left.length === 0) return 'done';
+      dueAt = Infinity;
+      isLast = time - (began ??= time) >= PATIENCE_NS;
+      return { f: left[0], value: isLast ? LAST_ATTEMPT : undefined } as Next;
     },
-    observe: ({ type }) => void (isRunning = type === 'invoke'),
-  };
+    observe({ type, f }) {
+      if (type === 'invoke') return;
+      const isRepeated = !isLast && mayPassLater(f as string);
+      dueAt = isRepeated ? now + RETRY_NS : 0;
+      if (isRepeated) return;
+      left.shift();
+      began = undefined;
+    },
+  }));
 }

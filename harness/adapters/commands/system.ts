@@ -1,12 +1,14 @@
 import type { Call, Client, ClientBinding, ProgramSupport, StartedWorkload } from '../../client.ts';
-import { EnvironmentError, ExpectedError } from '../../errors.ts';
+import { EnvironmentError, ExpectedError, Inexcusable } from '../../errors.ts';
 import { registerRun } from '../../provision/run-registry.ts';
+import { kindOfError } from '../../record/error-kinds.ts';
 import { seeded } from '../../random.ts';
 import { lastOutputLines } from '../../support/last-output.ts';
 import type { System } from '../../system.ts';
-import { COMMANDS, type Evaluation, type Property } from '../../workload.ts';
-import { meaningOf, untilEnded } from './execute.ts';
-import { Drivers, finalCommands, isDriver, roleOf, selectCommands } from './schedule.ts';
+import { COMMANDS, type Evaluation, type Probe, type Property } from '../../workload.ts';
+import type { ProbeOutput } from '../recovery.ts';
+import { meaningOf, reportsProblem, untilEnded, type Meaning } from './execute.ts';
+import { Drivers, finalCommands, isDriver, LAST_ATTEMPT, roleOf, selectCommands } from './schedule.ts';
 import {
   commandsIn,
   containerTemplate,
@@ -69,17 +71,19 @@ async function startCommands(run: CommandsRun, folder: string | undefined): Prom
     },
     final() {
       executions.isFinalPhase = true;
-      return finalCommands(selection, () => drivers.nextKey());
+      return finalCommands(selection, drivers, (check) => executions.mayPassLater(check));
     },
     open: async ({ node }) =>
       Object.fromEntries(
-        names.map((name) => [name, (call: Call) => executions.operation(name, node.name, call)]),
+        names.map((name) => [name, (call: Call) => executions.operation(name, folder && node.name, call)]),
       ) as Client<never>,
     [Symbol.asyncDispose]: () => owned.disposeAsync(),
   };
 }
 
 const POLL_MS = 100;
+/** The number of different lines to remember from the output of successful driver commands. */
+const MAX_USUAL_LINES = 1000;
 
 async function untilSetUp(
   { assertions, time, signal, announce }: CommandsRun,
@@ -109,6 +113,12 @@ class Executions implements AsyncDisposable {
   readonly #reported = new Set<string>();
   /** The name of a command that had to be killed in the main phase because it did not exit on its own. */
   #killed: string | undefined;
+  /** How the latest execution of each command ended. */
+  readonly #latest = new Map<string, Meaning['kind']>();
+  /** The nodes through which each driver command has succeeded. */
+  readonly #nodesOf = new Map<string, Set<string>>();
+  /** The lines that driver commands have printed when they succeeded, without their numbers. */
+  readonly #usualLines = new Set<string>();
 
   constructor(run: CommandsRun, template: Template, waitMs: number) {
     this.#run = run;
@@ -129,26 +139,60 @@ class Executions implements AsyncDisposable {
   /**
    * Runs a command as an operation. For a driver command, which generates load, this method resolves on success and
    * throws otherwise. For a command that checks the system, it resolves with the result of the check, and throws if
-   * there is no result.
+   * there is no result. `node` is undefined for a command in a container, which chooses its own nodes.
    */
-  async operation(name: string, node: string, { key, signal }: Call): Promise<Evaluation | undefined> {
+  async operation(
+    name: string,
+    own: string | undefined,
+    { key, value, signal }: Call,
+  ): Promise<Evaluation | ProbeOutput | undefined> {
+    this.#latest.delete(name);
     if (roleOf(name) === 'finally' && this.#killed !== undefined)
       throw new ExpectedError(`was not run, because ${this.#killed} did not exit on its own`);
-    const { kind, outcome, what, brief, lastLines } = await this.#execute(
+    const probe = isDriver(name) ? (value as Probe | undefined) : undefined;
+    const node = probe?.via ?? own;
+    const { kind, what, brief, lastLines, isDoubtful, ending } = await this.#execute(
       name,
       { node, key: key as string | undefined },
       signal,
     );
-    if (outcome === 'ok') return isDriver(name) ? undefined : true;
-    if (outcome === 'failed' && !isDriver(name)) return { violated: `it ${what}`, lastLines };
-    // Driver commands, which generate the load, are expected to fail during faults. Record the first unexpected failure
-    // of each command, so that the verdict can refer to it.
-    const isExpected = this.#run.hadFaults() && kind !== 'late' && kind !== 'broken' && !this.isFinalPhase;
+    this.#latest.set(name, kind);
+    if (kind === 'ok' && !isDriver(name)) return true;
+    if (kind === 'ok') {
+      const nodes = this.#nodesOf.get(name) ?? new Set();
+      if (node !== undefined) this.#nodesOf.set(name, nodes.add(node));
+      for (const line of lastLines)
+        if (this.#usualLines.size < MAX_USUAL_LINES) this.#usualLines.add(kindOfError(line));
+      return probe && { replicas: [...nodes].toSorted() };
+    }
+    // If an `eventually_` command cannot reach a service until the end, that counts as a failed check, because the
+    // purpose of these commands is to verify that the system is available again after the faults.
+    const staysAway = kind === 'unreachable' && roleOf(name) === 'eventually' && value === LAST_ATTEMPT;
+    if (!isDriver(name) && (kind === 'failed' || staysAway))
+      return {
+        violated: `it ${what}`,
+        lastLines,
+        ...(isDoubtful && roleOf(name) !== 'eventually' && { isDoubtful }),
+      };
+    // The requests of commands are expected to fail during faults. Record the first other failure of each command, so
+    // that the result shows its output.
+    const isProblem =
+      kind === 'failed' && reportsProblem(ending, (line) => this.#usualLines.has(kindOfError(line)));
+    const isExpected = this.#run.hadFaults() && kind !== 'late' && kind !== 'broken' && !isProblem;
     if (!signal.aborted && !isExpected && !this.#reported.has(name)) {
       this.#reported.add(name);
       this.#run.recordFailure(`${name} ${brief}`, lastLines);
     }
-    throw new ExpectedError(what);
+    throw isProblem || (kind === 'broken' && !isDoubtful) ? new Inexcusable(what) : new ExpectedError(what);
+  }
+
+  /**
+   * Returns whether the latest execution of a check may have failed only because the system had not yet recovered. An
+   * exit code does not distinguish a violated rule from a service that is unavailable after a fault.
+   */
+  mayPassLater(check: string): boolean {
+    const kind = this.#latest.get(check);
+    return kind === 'unreachable' || (kind === 'failed' && this.#run.hadFaults());
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -168,10 +212,10 @@ class Executions implements AsyncDisposable {
     this.#running.add(running);
     const ending = await running.finally(() => this.#running.delete(running));
     if (ending.isLate && loadMs > 0) this.#killed ??= name;
-    const meaning = meaningOf(name, ending);
+    const meaning = meaningOf(ending);
     const prefix = `${(this.loadEnd === 0 ? 0 : began / 1e9).toFixed(3)} ${name}${call.key ? ` ${call.key}` : ''}`;
     for (const line of ending.lines) clientLog(`${prefix}: ${line}`);
     if (meaning.outcome !== 'ok') clientLog(`${prefix} ${meaning.what}`);
-    return meaning;
+    return { ...meaning, ending };
   }
 }

@@ -75,7 +75,7 @@ export function commandsIn(folder: string): readonly string[] {
 export function localTemplate(folder: string, scratch: string, run: CommandsRun): Template {
   const state = join(scratch, 'state');
   mkdirSync(state);
-  const variables = { ...process.env, ...addressVariables(run.services), LABRYS_STATE: state };
+  const variables = { ...process.env, LABRYS_STATE: state };
   // Warn about executables whose names have no recognized prefix, because a check with a misspelled name would
   // otherwise be skipped silently.
   for (const name of readdirSync(folder))
@@ -92,6 +92,7 @@ export function localTemplate(folder: string, scratch: string, run: CommandsRun)
       const service = run.services.find((one) => one.name === node);
       const env = {
         ...variables,
+        ...addressVariables(run.services, node),
         ...assertionVariables(output),
         LABRYS_NODE: node,
         LABRYS_ADDRESS: service && addressesOf(service)[0]?.[1],
@@ -133,10 +134,11 @@ function addressesOf(service: Service): readonly (readonly [port: string, addres
 /**
  * Returns the environment variables that give the addresses of the services. For a service named `db`,
  * `LABRYS_ADDRESS_DB` refers to its first port, and each port also has a variable such as `LABRYS_ADDRESS_DB_5432`.
+ * If `node` is a replica of the service, they refer to that replica, and otherwise to the first.
  */
-function addressVariables(services: readonly Service[]): Readonly<Record<string, string>> {
+function addressVariables(services: readonly Service[], node?: string): Readonly<Record<string, string>> {
   const variables: Record<string, string> = { LABRYS_SERVICES: services.map(({ name }) => name).join(' ') };
-  for (const service of services)
+  for (const service of [...services.filter(({ name }) => name === node), ...services])
     for (const name of [service.name, service.replicaOf ?? service.name])
       for (const [port, address] of addressesOf(service))
         for (const words of [name, `${name}_${port}`])

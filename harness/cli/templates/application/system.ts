@@ -26,10 +26,7 @@ export default defineComposeSystem({
        * creates.
        */
       actions: {
-        async create({ key, fetch }) {
-          const reply = await fetch(`${api}/things/${key}`, { method: 'PUT' });
-          if (!reply.ok) throw new Error(`status ${reply.status}`);
-        },
+        create: ({ key, fetch }) => fetch(`${api}/things/${key}`, { method: 'PUT' }),
       },
       /**
        * Labrys sometimes sends the actions in this list twice. To let different calls compete for the same key, add

@@ -1,0 +1,144 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { subscribe } from 'node:diagnostics_channel';
+import { ExpectedError } from '../../errors.ts';
+
+/**
+ * The number of responses that an error message quotes. An invariant often compares the responses of two services, and
+ * either of them may be wrong.
+ */
+const MAX_ANSWERS = 2;
+
+/** A request that a user's function has sent to a service. */
+export interface Request {
+  readonly method: string;
+  /** The service and the path, as in `api/orders/k17`. */
+  readonly target: string;
+}
+
+const isRead = ({ method }: Request): boolean => /^(GET|HEAD|OPTIONS)$/i.test(method);
+const idOf = ({ method, target }: Request): string => `${method} ${target}`;
+
+/**
+ * Returns whether a status means that the client should ask again later. For a request that changes data, a conflict or
+ * a lock can be the final answer, but for a read it cannot.
+ */
+const isNoAnswer = (request: Request, status: number): boolean =>
+  status >= 500 || [408, 425, 429].includes(status) || (isRead(request) && [409, 423].includes(status));
+
+/** Returns whether a status means that the request was not carried out. The three redirects ask to send it elsewhere. */
+export const isRefusal = (status: number): boolean => status >= 400 || [301, 307, 308].includes(status);
+
+/** Describes a response that is not the answer that a request asked for. */
+export class StatusError extends ExpectedError {
+  readonly status: number;
+
+  constructor(message: string, status: number) {
+    super(message);
+    this.status = status;
+  }
+}
+
+/** Collects the responses and errors from the services during one call of a user's function. */
+export class Exchanges {
+  /** The last few responses, each with its request, as in `GET payments/charges/k17 returned 200 {"count":2}`. */
+  lastAnswers: readonly string[] = [];
+  /** The status of the last response. */
+  lastStatus: number | undefined;
+  /** False as long as it is certain that the call has not changed anything. */
+  mayHaveWritten = false;
+  /** True if a request failed with an error, and was answered when the function repeated it. */
+  hasRetried = false;
+  /** The error of each request that has failed, and has not been answered since. */
+  readonly #unanswered = new Map<string, unknown>();
+  /** The first response that said to try again later. The function may have mistaken its body for an answer. */
+  #postponed: StatusError | undefined;
+  readonly #accepted = new Set<string>();
+  #hasWritten = false;
+  #refusal: StatusError | undefined;
+
+  /** The error of a request that has not been answered. The function lacks some data that it asked for. */
+  get failure(): unknown {
+    return this.#unanswered.values().next().value ?? this.#postponed;
+  }
+
+  /**
+   * The response with which the system refused the call. A call is refused if its last write was refused,
+   * unless the same write had been accepted before. A call without writes is refused if all of its reads were.
+   */
+  get refusal(): StatusError | undefined {
+    return this.#hasWritten || this.#accepted.size === 0 ? this.#refusal : undefined;
+  }
+
+  /** Records a response. `answer` describes the request and the response for error messages. */
+  answered(request: Request, status: number, answer: string): void {
+    const id = idOf(request);
+    this.note(answer);
+    this.lastStatus = status;
+    if (isNoAnswer(request, status)) this.#postponed ??= new StatusError(answer, status);
+    else if (this.#unanswered.delete(id)) this.hasRetried = true;
+    if (!isRefusal(status)) this.#accepted.add(id);
+    if (isRead(request) && this.#hasWritten) return;
+    this.#refusal = this.#accepted.has(id) ? undefined : new StatusError(answer, status);
+    if (isRead(request)) return;
+    this.#hasWritten = true;
+    // A proxy responds with 408 or 499 when it stops waiting, whether or not the service goes on with the request.
+    this.mayHaveWritten ||= !isRefusal(status) || status === 408 || status >= 499;
+  }
+
+  /** Records that a request ended with an error that the function had to handle. */
+  failed(request: Request, error: unknown): void {
+    this.#unanswered.set(idOf(request), error);
+    this.mayHaveWritten ||= !isRead(request);
+    this.#refusal = undefined;
+  }
+
+  /** Records an answer for error messages. */
+  note(answer: string): void {
+    this.lastAnswers = [...this.lastAnswers, answer].slice(-MAX_ANSWERS);
+  }
+
+  /** Calls a function, and records the requests that it makes with its own HTTP client. */
+  during<T>(call: () => T): T {
+    subscribeOnce();
+    return current.run(this, call);
+  }
+}
+
+const current = new AsyncLocalStorage<Exchanges | undefined>();
+
+/** Calls a function that records its own requests, so that {@link Exchanges.during} does not record them again. */
+export const unobserved = <T>(call: () => T): T => current.run(undefined, call);
+
+interface Published {
+  /** Undici's requests have an `origin`, and those of `node:http` have a `host`. */
+  readonly request: { method: string; path: string; origin?: string; host?: string };
+  readonly response?: { readonly statusCode: number };
+  readonly error?: unknown;
+}
+
+let isSubscribed = false;
+
+function subscribeOnce(): void {
+  if (isSubscribed) return;
+  isSubscribed = true;
+  // Remember which call of a user's function made each HTTP request. The caller cannot be determined from the
+  // asynchronous context of the response, because connections are shared and that context may belong to a different
+  // call.
+  const owners = new WeakMap<object, Exchanges | undefined>();
+  const onEnd = ({ request, response, error }: Published): void => {
+    const { method, path, host, origin = host } = request;
+    const sent = { method, target: `${origin}${path}` };
+    const status = response?.statusCode;
+    if (status === undefined) owners.get(request)?.failed(sent, error);
+    else if (status >= 200) owners.get(request)?.answered(sent, status, `${idOf(sent)} returned ${status}`);
+  };
+  for (const name of ['undici:request:create', 'http.client.request.created'])
+    subscribe(name, (message) => owners.set((message as Published).request, current.getStore()));
+  for (const name of [
+    'undici:request:headers',
+    'undici:request:error',
+    'http.client.response.finish',
+    'http.client.request.error',
+  ])
+    subscribe(name, (message) => onEnd(message as Published));
+}

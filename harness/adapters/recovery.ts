@@ -1,0 +1,132 @@
+/** Checks that the actions of an application, or the driver commands of a test template, work again after the faults. */
+import type { Key, Operations } from 'knossos-js';
+import type { Invocation, Observation, OperationGenerator, Probe, Turn } from '../workload.ts';
+
+type Next = Invocation<Operations> | 'wait' | 'done';
+
+/** How long the system may take to work again after the faults, in milliseconds. */
+export const RECOVERY_MS = 60_000;
+/** How long the final phase keeps repeating a check that has no result, in nanoseconds. */
+export const PATIENCE_NS = 20e9;
+/** How long the final phase waits before it repeats an operation that ended in an error, in nanoseconds. */
+export const RETRY_NS = 1e9;
+/** A slow action has recovered once it has worked for this many nanoseconds, even if that took only a few calls. */
+const STREAK_NS = 3e9;
+/**
+ * How often a step is repeated on the same key if it is refused although the earlier steps have succeeded. An earlier
+ * step may take effect only after a while.
+ */
+const MAX_REFUSALS = 5;
+
+/** The output of a successful {@link Probe}. */
+export interface ProbeOutput {
+  /** The names of the nodes and replicas through which the action had succeeded before. */
+  readonly replicas: readonly string[];
+}
+
+export interface RecoveryOptions {
+  /**
+   * Maps each action that has worked before to the actions that must be called on a new key for it to work again. The
+   * last of these steps is the action itself.
+   */
+  readonly steps: ReadonlyMap<string, readonly string[]>;
+  readonly newKey: () => Key;
+  /**
+   * How many calls must be answered without an error in between. A single success would not reveal a connection pool in
+   * which only some of the connections are broken.
+   */
+  readonly streak: number;
+  /** The maximum number of calls that are in progress at the same time. */
+  readonly concurrency: number;
+}
+
+/** The state of the attempts to perform one action through one replica. */
+interface Attempts {
+  readonly probe: Probe;
+  readonly steps: readonly string[];
+  step: number;
+  key: Key | undefined;
+  /** The number of times that the current step was refused on the current key. */
+  refusals: number;
+  /** The number of answers since the last error, and the time of the first of them. */
+  streak: number;
+  since: number;
+  dueAt: number;
+}
+
+/**
+ * Calls each action until it works through every replica, and then continues with another generator. It gives up on an
+ * action only after a failed call, so the judge can tell from the last call whether the action has recovered.
+ */
+export class Recovery implements OperationGenerator<Operations> {
+  readonly #options: RecoveryOptions;
+  readonly #checks: () => OperationGenerator<Operations>;
+  readonly #waiting: Attempts[];
+  /** The attempts that have a call in progress, by the process that makes the call. */
+  readonly #running = new Map<number, Attempts>();
+  #next: OperationGenerator<Operations> | undefined;
+  #giveUpAt: number | undefined;
+  #now = 0;
+
+  /** @param checks creates the generator that takes over once every action has recovered or run out of time */
+  constructor(options: RecoveryOptions, checks: () => OperationGenerator<Operations>) {
+    this.#options = options;
+    this.#checks = checks;
+    this.#waiting = [...options.steps].map(([action, steps]) => attemptsAt({ action }, steps));
+  }
+
+  next(turn: Turn): Next {
+    if (this.#waiting.length + this.#running.size === 0) return (this.#next ??= this.#checks()).next(turn);
+    this.#now = turn.time;
+    this.#giveUpAt ??= turn.time + RECOVERY_MS * 1e6;
+    const due = this.#waiting.findIndex(({ dueAt }) => dueAt <= turn.time);
+    if (due === -1 || this.#running.size >= this.#options.concurrency) return 'wait';
+    const [attempts] = this.#waiting.splice(due, 1) as [Attempts];
+    this.#running.set(turn.process, attempts);
+    attempts.key ??= this.#options.newKey();
+    return { f: attempts.steps[attempts.step], key: attempts.key, value: attempts.probe } as Next;
+  }
+
+  observe(event: Observation<Operations>): void {
+    if (this.#next) return this.#next.observe?.(event);
+    const attempts = this.#running.get(event.process);
+    if (attempts === undefined || event.type === 'invoke') return;
+    this.#running.delete(event.process);
+    if (event.type === 'ok') this.#succeeded(attempts, event.value as ProbeOutput);
+    else if (this.#now < (this.#giveUpAt as number))
+      this.#failed(attempts, event.type === 'fail' && !event.isUnsent);
+  }
+
+  #succeeded(attempts: Attempts, { replicas }: ProbeOutput): void {
+    const { probe, steps } = attempts;
+    attempts.refusals = 0;
+    if (++attempts.step < steps.length) return void this.#waiting.push(attempts);
+    if (probe.via === undefined && replicas.length > 1)
+      return void this.#waiting.push(...replicas.map((via) => attemptsAt({ ...probe, via }, steps)));
+    if (attempts.streak++ === 0) attempts.since = this.#now;
+    if (attempts.streak < this.#options.streak && this.#now - attempts.since < STREAK_NS)
+      this.#waiting.push({ ...attempts, step: 0, key: undefined });
+  }
+
+  /** A refusal does not end a streak, because a healthy system may refuse some requests, or limit their rate. */
+  #failed(attempts: Attempts, isRefused: boolean): void {
+    const keepsKey = isRefused && attempts.step > 0 && attempts.refusals++ < MAX_REFUSALS;
+    this.#waiting.push({
+      ...attempts,
+      ...(!keepsKey && { step: 0, key: undefined, refusals: 0 }),
+      ...(!isRefused && { streak: 0 }),
+      dueAt: this.#now + RETRY_NS,
+    });
+  }
+}
+
+const attemptsAt = (probe: Probe, steps: readonly string[]): Attempts => ({
+  probe,
+  steps,
+  step: 0,
+  key: undefined,
+  refusals: 0,
+  streak: 0,
+  since: 0,
+  dueAt: 0,
+});

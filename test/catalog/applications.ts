@@ -1,0 +1,215 @@
+/** The rows of the catalog for applications and scripts. They all test the shop in shop/server.mjs. */
+import { join } from 'node:path';
+import type { RunVerdict } from '../../harness/record/result.ts';
+
+export const SHOP = join(import.meta.dirname, 'shop/system.ts');
+
+/** One behavior of the shop, with the verdict that it must get. */
+export interface ShopRow {
+  /** The value of the shop's option `behavior`. */
+  readonly behavior: string;
+  /** A sentence that describes the shop and the test. */
+  readonly about: string;
+  readonly verdict: RunVerdict;
+  /** A pattern that the verdict's sentence must match, so that the verdict is right for the right reason. */
+  readonly says?: RegExp;
+  /** True if the database is killed and restarted during the test. */
+  readonly restarts?: true;
+}
+
+/** The options that restart the database at least once during a test of a few seconds. */
+export const RESTARTS = { nemesis: 'kill:@db', nemesisInterval: '1s', quorum: 'always' } as const;
+
+const rests = (status: number): ShopRow => ({
+  behavior: `rests-${status}`,
+  about: `The shop responds with ${status} to all requests for 3 s after the database has restarted.`,
+  restarts: true,
+  verdict: 'pass',
+});
+
+/** Tests with actions and invariants. The default workload is `orders`. */
+export const APPLICATION_ROWS: readonly (ShopRow & { readonly workload?: string })[] = [
+  {
+    behavior: 'one-stays-read-only',
+    about: 'After the database has restarted, one of two API servers never accepts an order again.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /order no longer worked through api2 .* returned 500/,
+  },
+  {
+    behavior: 'half-stays-read-only',
+    about: 'After the database has restarted, every second order fails.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /order no longer worked|no fault explains/,
+  },
+  {
+    behavior: 'stays-locked',
+    about: 'After the database has restarted, every order gets 409.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /order no longer worked .* returned 409/,
+  },
+  {
+    behavior: 'payments-stay-down',
+    workload: 'payments',
+    about: 'After the database has restarted, orders work again, but paying for an order does not.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /pay no longer worked .* returned 502/,
+  },
+  {
+    behavior: 'no-route',
+    workload: 'totals',
+    about: 'Every order gets 404, and the action ignores the response.',
+    verdict: 'undecided',
+    says: /order never succeeded .* returned 404/,
+  },
+  {
+    behavior: 'loses-sessions',
+    about: 'Every fifth order gets 401, although there is no fault.',
+    verdict: 'undecided',
+    says: /no fault explains.* returned 401/,
+  },
+  {
+    behavior: 'renumbers',
+    workload: 'assertions',
+    about:
+      'Just after a restart, a repeated order gets a new number, which fails an assertion in the action.',
+    restarts: true,
+    verdict: 'violation',
+    says: /an order keeps its number: expected \d+, but got \d+/,
+  },
+  {
+    behavior: 'answers-null',
+    workload: 'totals',
+    about:
+      'Just after a restart, the shop returns `null` for an order, which causes a `TypeError` in an invariant.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /a fault does not explain.*Cannot read properties of null/,
+  },
+  {
+    behavior: 'hides-old-orders',
+    about: 'Only the newest ten orders can be found. The test must notice this during the load.',
+    verdict: 'violation',
+    says: /can be found” did not hold for k\d+ at /,
+  },
+  {
+    behavior: 'hides-when-idle',
+    about: 'No order can be found for one second in the middle of the final wait.',
+    verdict: 'violation',
+    says: /can be found” did not hold for k\d+ after the load/,
+  },
+  {
+    behavior: 'one-miscounts',
+    workload: 'totals',
+    about: 'One of two API servers always reports that there are no orders.',
+    verdict: 'violation',
+    says: /the count includes every confirmed order/,
+  },
+  {
+    behavior: 'keys-in-memory',
+    about: 'Each API server keeps its own idempotency keys.',
+    verdict: 'violation',
+    says: /charged twice.*expected 1, but got 2/,
+  },
+  rests(409),
+  rests(429),
+  rests(503),
+  {
+    behavior: 'rejects-duplicates',
+    about: 'The second copy of an order that is still in progress gets 409.',
+    verdict: 'pass',
+  },
+  {
+    behavior: 'limits-rate',
+    about: 'Every fourth request gets 429.',
+    verdict: 'pass',
+  },
+  {
+    behavior: 'redirects',
+    workload: 'commands',
+    about: 'An order is redirected to another service with 307, and then to its result with 303.',
+    verdict: 'pass',
+  },
+  {
+    behavior: 'plain',
+    workload: 'payments',
+    about: 'A payment gets 404 if it arrives before its order.',
+    restarts: true,
+    verdict: 'pass',
+  },
+  {
+    behavior: 'plain',
+    workload: 'assertions',
+    about: 'An action deletes an order, and then expects 404 for it.',
+    restarts: true,
+    verdict: 'pass',
+  },
+];
+
+const ORDER = `curl -fsS --max-time 5 -X POST "http://$LABRYS_ADDRESS/orders/$LABRYS_KEY"`;
+const FIRST = `"http://$LABRYS_ADDRESS/orders/$(head -n 1 "$LABRYS_STATE/confirmed")"`;
+
+/** The scripts of a test, unless its row replaces them. */
+export const SCRIPTS: Readonly<Record<string, string>> = {
+  parallel_driver_order: `${ORDER} || exit\necho "$LABRYS_KEY" >> "$LABRYS_STATE/confirmed"`,
+  finally_found: `curl -fsS --max-time 5 ${FIRST}`,
+};
+
+/** Tests with scripts, which need real nodes. */
+export const SCRIPT_ROWS: readonly (ShopRow & { readonly scripts?: typeof SCRIPTS })[] = [
+  {
+    behavior: 'renumbers',
+    about: 'Just after a restart, a repeated order gets a new number. The driver says so, and exits with 1.',
+    restarts: true,
+    scripts: {
+      parallel_driver_order: `first=$(${ORDER}) && second=$(${ORDER}) || exit
+[ "\${first%%,*}" = "\${second%%,*}" ] || { echo "$LABRYS_KEY has two numbers"; exit 1; }
+echo "$LABRYS_KEY" >> "$LABRYS_STATE/confirmed"`,
+    },
+    verdict: 'undecided',
+    says: /k\d+ has two numbers/,
+  },
+  {
+    behavior: 'misses-once',
+    about:
+      'After a restart, an order is briefly missing. A check retries after a 503, and then reports the 404.',
+    restarts: true,
+    scripts: {
+      anytime_found: `[ -s "$LABRYS_STATE/confirmed" ] || exit 0
+until error=$(curl -fsS --max-time 5 ${FIRST} 2>&1); do
+  case $error in *'error: 404') echo 'the first order is gone'; exit 1 ;; esac
+  echo "$error"; sleep 0.1
+done`,
+    },
+    verdict: 'undecided',
+    says: /the first order is gone|error: 404/,
+  },
+  {
+    ...rests(503),
+    about: 'The shop responds with 503 for 3 s after a restart, and the scripts print the errors of `curl`.',
+  },
+];
+
+const RESULTS: Readonly<Partial<Record<RunVerdict, string>>> = { violation: 'F', undecided: 'N', pass: 'P' };
+
+const table = (rows: readonly ShopRow[]): string =>
+  [
+    '| behavior | description | result |',
+    '|---|---|:-:|',
+    ...rows.map(({ behavior, about, verdict }) => `| \`${behavior}\` | ${about} | ${RESULTS[verdict]} |`),
+  ].join('\n');
+
+/** Returns the section of docs/reference/catalog.md that lists these rows. */
+export const applicationsSection = (): string => `## Applications and scripts
+
+Tests of [an application](../how-to/an-application.md) run in the simulation against [a small shop](../../test/catalog/shop/server.mjs), which has a database and two API servers.
+The result **P** means that the shop is correct and the test passes.
+
+${table(APPLICATION_ROWS)}
+
+Tests that consist of [scripts](../how-to/commands.md) run against the same shop on real nodes.
+
+${table(SCRIPT_ROWS)}`;

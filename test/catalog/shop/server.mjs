@@ -1,0 +1,118 @@
+// A small shop. The node `db` stores the orders, and the other nodes are API servers. See ../applications.ts for the
+// behaviors that can be switched on.
+import { closeSync, fsyncSync, openSync, readFileSync, writeSync } from 'node:fs';
+import { createServer, get } from 'node:http';
+import { json } from 'node:stream/consumers';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+const [name, address, db, data, behavior] = process.argv.slice(2);
+
+/** Returns the handler of the database, which maps keys to rows and syncs every change. */
+function database() {
+  const journal = openSync(`${data}/journal`, 'a');
+  const directory = openSync(data, 'r');
+  fsyncSync(directory);
+  closeSync(directory);
+  const lines = readFileSync(`${data}/journal`, 'utf8').split('\n').slice(0, -1);
+  const rows = new Map(lines.map((line) => JSON.parse(line)));
+  const put = (key, row) => {
+    writeSync(journal, `${JSON.stringify([key, row])}\n`);
+    fsyncSync(journal);
+    rows.set(key, row);
+  };
+  return (_, verb, key) => {
+    const row = rows.get(key);
+    if (verb === 'count') return [200, rows.size];
+    if (verb === 'insert' && !row) put(key, { number: rows.size, charges: 1 });
+    if (verb === 'charge') put(key, { number: rows.size, charges: (row?.charges ?? 0) + 1 });
+    if (verb === 'delete') put(key, null);
+    return rows.get(key)
+      ? [200, { ...rows.get(key), newer: rows.size - rows.get(key).number }]
+      : [404, 'no such order'];
+  };
+}
+
+/** Returns the handler of an API server. */
+function api() {
+  const seen = new Set();
+  const inProgress = new Set();
+  let [requests, writes, lastWrite] = [0, 0, Infinity];
+  /** Whether the latest request to the database failed, and the time at which the database was last seen to be back. */
+  let [isAway, backAt] = [false, undefined];
+  const isBack = (ms = Infinity) => backAt !== undefined && performance.now() - backAt < ms;
+  async function ask(verb, key) {
+    try {
+      const reply = await new Promise((resolve, reject) =>
+        get(`http://${db}/${verb}/${key}`, resolve).on('error', reject),
+      );
+      const body = await json(reply);
+      if (isAway) [isAway, backAt] = [false, performance.now()];
+      return [reply.statusCode, body];
+    } catch (error) {
+      isAway = true;
+      throw error;
+    }
+  }
+
+  async function order(key) {
+    lastWrite = performance.now();
+    writes++;
+    const isReadOnly = {
+      'stays-read-only': true,
+      'one-stays-read-only': name === 'api2',
+      'half-stays-read-only': writes % 2 === 0,
+    }[behavior];
+    if (isReadOnly && isBack()) return [500, 'the connection is read-only'];
+    if (behavior === 'stays-locked' && isBack()) return [409, 'the table is locked'];
+    if (behavior === 'no-route') return [404, 'no such route'];
+    if (behavior === 'loses-sessions' && writes % 5 === 0) return [401, 'who are you?'];
+    if (behavior === 'keys-in-memory')
+      return await ask(seen.has(key) ? 'get' : (seen.add(key), 'charge'), key);
+    if (behavior === 'rejects-duplicates' && inProgress.has(key)) return [409, 'this order is in progress'];
+    inProgress.add(key);
+    try {
+      if (behavior === 'rejects-duplicates') await sleep(200);
+      const [status, row] = await ask('insert', key);
+      if (behavior === 'redirects') return [303, '', `/orders/${key}`];
+      return [status, behavior === 'renumbers' && isBack(1000) ? { number: writes } : row];
+    } finally {
+      inProgress.delete(key);
+    }
+  }
+
+  async function find(key) {
+    const [status, row] = await ask('get', key);
+    const idleMs = performance.now() - lastWrite;
+    if (behavior === 'hides-old-orders' && row.newer > 10) return [404, 'no such order'];
+    if (behavior === 'hides-when-idle' && idleMs > 1000 && idleMs < 2000) return [404, 'no such order'];
+    if (behavior === 'misses-once' && isBack() && !seen.has(key) && seen.add(key))
+      return [404, 'no such order'];
+    return [status, behavior === 'answers-null' && isBack(1000) ? null : row];
+  }
+
+  return async (method, resource, key) => {
+    const [, busy] = /^rests-(\d+)$/.exec(behavior) ?? [];
+    if (busy && isBack(3000)) return [Number(busy), 'try again later'];
+    if (behavior === 'limits-rate' && ++requests % 4 === 0) return [429, 'slow down'];
+    if (resource === 'count')
+      return behavior === 'one-miscounts' && name === 'api2' ? [200, 0] : await ask('count');
+    if (resource === 'payments')
+      return behavior === 'payments-stay-down' && isBack() ? [502, 'no provider'] : await ask('get', key);
+    if (method === 'DELETE') return await ask('delete', key).then(() => [200, 'deleted']);
+    if (behavior === 'redirects' && resource === 'orders' && method === 'POST')
+      return [307, '', `http://api1/new-orders/${key}`];
+    return await (method === 'POST' ? order(key) : find(key));
+  };
+}
+
+const handle = name === 'db' ? database() : api();
+const [host, port] = address.split(':');
+createServer(async ({ method, url }, response) => {
+  if (url === '/') return void response.end();
+  try {
+    const [status, body, location] = await handle(method, ...url.split('/').slice(1));
+    response.writeHead(status, location && { location }).end(JSON.stringify(body));
+  } catch {
+    response.writeHead(503).end('the database cannot be reached');
+  }
+}).listen(Number(port), host).keepAliveTimeout = 120_000;

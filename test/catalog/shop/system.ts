@@ -1,0 +1,106 @@
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { defineSystem } from 'labrys';
+import { application, type ActionContext, type Application } from 'labrys/application';
+
+interface Row {
+  readonly number: number;
+  readonly charges: number;
+}
+
+const send =
+  (method: string, resource = 'orders') =>
+  ({ key, node, fetch }: ActionContext) =>
+    fetch(`http://${node}/${resource}/${key}`, { method });
+const [order, find] = [send('POST'), send('GET')];
+const rowOf = async (reply: Promise<Response>): Promise<Row> => (await (await reply).json()) as Row;
+
+const charged: Application['invariants'] = {
+  'no order is charged twice': {
+    forEachKey: true,
+    within: '3s',
+    async eventually(context) {
+      const reply = await find(context);
+      if (reply.status !== 404) assert.equal(((await reply.json()) as Row).charges, 1);
+    },
+  },
+};
+
+export default defineSystem({
+  name: 'shop',
+  size: 3,
+  nodeNames: () => ['db', 'api1', 'api2'],
+  ports: { http: 8080 },
+  options: { behavior: { about: 'what the shop does wrong, or does in an unusual way', default: 'plain' } },
+  roles: { names: ['db', 'api'], of: async ({ name }) => (name === 'db' ? 'db' : 'api') },
+  serves: ({ name }) => name !== 'db',
+  recipe: (self, [db], { options }) => ({
+    command: [
+      'node',
+      join(import.meta.dirname, 'server.mjs'),
+      self.name,
+      self.address('http'),
+      db?.address('http') ?? '',
+      self.data,
+      options['behavior'] ?? '',
+    ],
+  }),
+  ready: async (node, { signal }) => void (await fetch(`http://${node.address('http')}/`, { signal })),
+  clients: [
+    // This test has the same form as the example in docs/how-to/an-application.md.
+    application({
+      name: 'orders',
+      actions: { order },
+      idempotent: ['order'],
+      invariants: {
+        ...charged,
+        'a confirmed order can be found': {
+          forEachKey: true,
+          async always(context) {
+            if (context.acknowledged) assert.equal((await find(context)).status, 200);
+          },
+        },
+      },
+    }),
+    application({
+      name: 'payments',
+      actions: { order, pay: send('POST', 'payments') },
+      callsPerKey: 3,
+      invariants: charged,
+    }),
+    application({
+      name: 'assertions',
+      actions: {
+        async order(context) {
+          const { number } = await rowOf(order(context));
+          assert.equal((await rowOf(order(context))).number, number, 'an order keeps its number');
+        },
+        async cancel(context) {
+          assert.ok((await order(context)).ok);
+          await send('DELETE')(context);
+          assert.equal((await find(context)).status, 404);
+        },
+      },
+      invariants: charged,
+    }),
+    application({
+      name: 'totals',
+      actions: { order: async (context) => void (await order(context)) },
+      invariants: {
+        'the count includes every confirmed order': {
+          within: '1s',
+          async eventually({ node, fetch, calls }) {
+            const count = (await (await fetch(`http://${node}/count`)).json()) as number;
+            return count >= calls().filter(({ outcome }) => outcome === 'ok').length;
+          },
+        },
+        'a confirmed order is charged': {
+          forEachKey: true,
+          always: async (context) => !context.acknowledged || (await rowOf(find(context))).charges === 1,
+        },
+      },
+    }),
+    // The name of a workload has no meaning, even if it is the one that tests with scripts have.
+    application({ name: 'commands', actions: { order }, invariants: charged }),
+  ],
+});
