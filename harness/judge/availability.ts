@@ -9,6 +9,8 @@ import type { Overload } from './overload.ts';
 /** A summary of the operations that failed or received no response before their deadline. */
 export interface UnavailableOperations {
   readonly operations: number;
+  /** The number of operations that they are compared with. The default is the number of all operations. */
+  readonly total?: number;
   /** A description of the first such operation, such as `read at n1, at 4.177 s: no answer in 5000 ms`. */
   readonly first?: string;
 }
@@ -51,7 +53,8 @@ export function availabilityFindings(
   const { availability: least } = requires;
   const { unavailable, metrics, crashes, overload } = statistics;
   if (least === undefined || !unavailable || metrics.operations === 0 || isCutShort) return [];
-  const share = (metrics.operations - unavailable.operations) / metrics.operations;
+  const total = Math.max(1, unavailable.operations, unavailable.total ?? metrics.operations);
+  const share = (total - unavailable.operations) / total;
   const percent = (part: number): string => `${Math.floor(part * 1e4 + 1e-6) / 100} %`;
   const enough = share >= least;
   return [
@@ -63,7 +66,7 @@ export function availabilityFindings(
       enough,
       isBasic: true,
       isBadNews: true,
-      shortfall: `availability was ${percent(share)}, but ${percent(least)} is required: ${count(unavailable.operations)} of ${plural(metrics.operations, 'operation')} did not succeed in time. The first was ${unavailable.first}.`,
+      shortfall: `availability was ${percent(share)}, but ${percent(least)} is required: ${count(unavailable.operations)} of ${plural(total, 'operation')} did not succeed in time. The first was ${unavailable.first}.`,
       ...(!enough && crashes.length === 0 && !overload && { isViolation: true }),
     },
   ];

@@ -4,6 +4,7 @@ import { FAIL, OK } from 'knossos-js/results';
 import { annotationsNamed, type Annotation } from '../record/annotations.ts';
 import { isNoAnswer } from '../record/error-kinds.ts';
 import type { AnyWorkload } from '../workload.ts';
+import { countWithoutEvaluations } from './evaluations.ts';
 import { soundsLikeDamage, type Explanations, type Mishap } from './explanations.ts';
 
 /** The errors of a run's operations that count against the system. */
@@ -72,7 +73,9 @@ export function judgeErrors(
     (maybeSlow ? found.slow : found.unexplained).push(mishap);
   }
   const { unexplained, violations, slow } = found;
-  const areRare = slow.length <= Math.max(MAX_SLOW.operations, MAX_SLOW.share * length);
+  const areRare =
+    slow.length <=
+    Math.max(MAX_SLOW.operations, MAX_SLOW.share * countWithoutEvaluations(history, annotations));
   return { unexplained: areRare ? unexplained : [...unexplained, ...slow], violations };
 }
 

@@ -23,6 +23,7 @@ import { PROPERTIES, type PropertyResult } from '../record/result.ts';
 import type { Evaluation, Probe } from '../workload.ts';
 import type { Checked } from './checked.ts';
 import { operationsOf } from './counterexample.ts';
+import { isEvaluatedByOperations } from './evaluations.ts';
 import { Explanations, type Mishap } from './explanations.ts';
 import type { Finding } from './finding.ts';
 import { count, moment, plural } from './operation-phrases.ts';
@@ -108,9 +109,6 @@ export function checkProperties(
   const shown = { anomaly, ...operationsOf(anomaly, history), property: tallies[0]?.name, story };
   return { checked: { verdict, shown }, ...common };
 }
-
-const isEvaluatedByOperations = ({ source }: Pick<Declaration, 'source'>): boolean =>
-  source === 'invariant' || source === 'command';
 
 /** Returns whether a test consists of commands. The only other tests that are based on properties have invariants. */
 export const runsCommands = (

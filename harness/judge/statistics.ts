@@ -9,6 +9,7 @@ import type { Metrics, Result } from '../record/result.ts';
 import type { RunSize, Workload } from '../workload.ts';
 import { unavailableIn, type UnavailableOperations } from './availability.ts';
 import { sessionMetrics } from './session-metrics.ts';
+import { countWithoutEvaluations } from './evaluations.ts';
 import { Explanations } from './explanations.ts';
 import { judgeErrors, type JudgedErrors } from './judge-errors.ts';
 import { overloadIn, type Overload } from './overload.ts';
@@ -163,7 +164,12 @@ export function statistics<Options>(
       electionSeconds: requires.electionSeconds ?? 5,
       loadSeconds: phases?.[0]?.seconds,
     }),
-    ...(requires.availability !== undefined && { unavailable: unavailableIn(history, deadlineMs) }),
+    ...(requires.availability !== undefined && {
+      unavailable: {
+        ...unavailableIn(history, deadlineMs),
+        total: countWithoutEvaluations(history, annotations),
+      },
+    }),
     endState:
       requires.hasProperties || workload.callbacks
         ? undefined

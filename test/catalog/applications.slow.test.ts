@@ -7,9 +7,15 @@ import { APPLICATION_ROWS, RESTARTS, SHOP } from './applications.ts';
 const seed = Number(process.env['LABRYS_CATALOG_SEED'] ?? 1);
 
 test.for(APPLICATION_ROWS)('$behavior: $verdict', { timeout: 300_000 }, async (row) => {
-  const { behavior, workload = 'orders', restarts, verdict, says = /./ } = row;
+  const { behavior, workload = 'orders', availability, restarts, verdict, says = /./ } = row;
   const load = { runtime: 'sim', time: '4s', rate: 15, clients: 4, seed } as const;
-  const options = parseOptions({ ...load, workload, options: { behavior }, ...(restarts && RESTARTS) });
+  const options = parseOptions({
+    ...load,
+    workload,
+    availability,
+    options: { behavior },
+    ...(restarts && RESTARTS),
+  });
   const { result } = await runTest(await prepare(SHOP, options), { needsMap: false });
   expect(result.verdict, result.sentence).toBe(verdict);
   expect(result.sentence).toMatch(says);

@@ -28,7 +28,10 @@ const rests = (status: number): ShopRow => ({
 });
 
 /** Tests with actions and invariants. The default workload is `orders`. */
-export const APPLICATION_ROWS: readonly (ShopRow & { readonly workload?: string })[] = [
+export const APPLICATION_ROWS: readonly (ShopRow & {
+  readonly workload?: string;
+  readonly availability?: number;
+})[] = [
   {
     behavior: 'one-stays-read-only',
     about: 'After the database has restarted, one of two API servers never accepts an order again.',
@@ -113,6 +116,14 @@ export const APPLICATION_ROWS: readonly (ShopRow & { readonly workload?: string 
     about: 'Each API server keeps its own idempotency keys.',
     verdict: 'violation',
     says: /charged twice.*expected 1, but got 2/,
+  },
+  {
+    behavior: 'loses-sessions',
+    availability: 0.9,
+    about:
+      'A fifth of the orders fail, but 90 % must succeed. Successful evaluations of invariants do not count.',
+    verdict: 'violation',
+    says: /availability was/,
   },
   rests(409),
   rests(429),
