@@ -1,4 +1,4 @@
-import type { History, Key } from 'knossos-js';
+import type { Key } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
 import type {
   CallbackAnswer,
@@ -18,7 +18,6 @@ import {
   type JobLifecycle,
   type RecordedJob,
 } from './rules/jobs/lifecycles.ts';
-import { replacementsIn } from './rules/jobs/withdrawals.ts';
 import { milliseconds, numberFrom, oneOf, wholeNumber } from './shared/options.ts';
 
 /**
@@ -163,11 +162,9 @@ function someJob(matches: (lifecycle: JobLifecycle) => boolean): RequiredEvent<J
   return (history) => lifecyclesOf(history).some(matches);
 }
 
+/** A job with a key that never runs must have been replaced, because the checker would otherwise report it as lost. */
 const someJobReplaced: RequiredEvent<JobsOps> = Object.assign(
-  (history: History<JobsOps>) =>
-    replacementsIn(lifecyclesOf(history))
-      .keys()
-      .some(({ attempts }) => attempts.length === 0),
+  someJob(({ key, add, attempts }) => key !== undefined && add.outcome === 'ok' && attempts.length === 0),
   {
     hint: 'Either the queue ignores keys, or its workers always started the first job too soon. With the option `delay`, some of these jobs have to wait.',
   },
@@ -248,12 +245,14 @@ class Producer implements OperationGenerator<JobsOps> {
     this.began ??= time / 1e6;
     const { cancel, keyed, batch, batchOrder, order, delay } = this.#options;
     const occurs = (share: number): boolean => random.fraction() < share;
-    if (this.#firstOfKey) return this.#replace(this.#firstOfKey);
+    const first = this.#firstOfKey;
+    // A delayed job is replaced only after its own `add` has ended, so that the order of the two is certain.
+    if (first && (first.delay === undefined || !this.#adding.has(first.id))) return this.#replace(first);
     if (hasCancels(this.#options) && this.#recent.length > 0 && occurs(cancel)) {
       const { id } = occurs(2 / 3) ? (this.#recent.at(-1) as JobState) : random.pick(this.#recent);
       return { f: 'cancel', key: id };
     }
-    if (occurs(keyed)) {
+    if (!first && occurs(keyed)) {
       // Some of these jobs are delayed, so that they are certainly still waiting when they are replaced.
       const waits = delay > 0 && this.#keys++ % 3 === 0;
       const add = this.add([{ key: `k${this.#nextNumber}`, ...(waits && { delay }) }]);

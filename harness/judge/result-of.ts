@@ -47,7 +47,7 @@ export function resultOf(judged: ResultInput): Result {
     ...starvationFindings(
       statistics.overload,
       statistics.metrics.operationsPerSecond,
-      cutShort ? 0 : requestedRateOf(plan, statistics),
+      cutShort ? 0 : requestedRateOf(plan, statistics, properties),
     ),
     ...findingsOf(plan, statistics, cutShort, properties?.findings, unexplained),
     ...unseenLosses(leaves(found.map((one) => one.verdict))),

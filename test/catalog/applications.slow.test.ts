@@ -8,7 +8,7 @@ const seed = Number(process.env['LABRYS_CATALOG_SEED'] ?? 1);
 
 test.for(APPLICATION_ROWS)('$behavior: $verdict', { timeout: 300_000 }, async (row) => {
   const { behavior, workload = 'orders', availability, restarts, verdict, says = /./ } = row;
-  const load = { runtime: 'sim', time: '4s', rate: 15, clients: 4, seed } as const;
+  const load = { runtime: 'sim', time: restarts ? '6s' : '4s', rate: 15, clients: 4, seed } as const;
   const options = parseOptions({
     ...load,
     workload,

@@ -18,7 +18,7 @@ export interface ShopRow {
 }
 
 /** The options that restart the database at least once during a test of a few seconds. */
-export const RESTARTS = { nemesis: 'kill:@db', nemesisInterval: '1s', quorum: 'always' } as const;
+export const RESTARTS = { nemesis: 'kill:@db', nemesisInterval: '2s', quorum: 'always' } as const;
 
 const rests = (status: number): ShopRow => ({
   behavior: `rests-${status}`,

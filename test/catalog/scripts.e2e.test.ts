@@ -18,7 +18,7 @@ describe.skipIf(noNamespaces !== undefined || missing !== '')(
       mkdirSync(commands);
       for (const [name, script] of Object.entries({ ...SCRIPTS, ...scripts }))
         writeFileSync(join(commands, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-      const options = { commands, results: folder.path, time: '4s', seed: 1, options: { behavior } } as const;
+      const options = { commands, results: folder.path, time: '6s', seed: 1, options: { behavior } } as const;
       const { result } = await runTest(SHOP, { ...options, ...(restarts && RESTARTS) });
       expect(result?.verdict, result?.sentence).toBe(verdict);
       expect(result?.sentence).toMatch(says);

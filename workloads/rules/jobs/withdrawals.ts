@@ -20,7 +20,7 @@ export interface LateStart {
  * Maps each job to the acknowledged `add` of the next job with the same key, if that `add` was called after the job's
  * own `add` had returned.
  */
-export function replacementsIn(lifecycles: readonly JobLifecycle[]): Map<JobLifecycle, Operation> {
+function replacementsIn(lifecycles: readonly JobLifecycle[]): Map<JobLifecycle, Operation> {
   const acknowledged = lifecycles.filter(({ key, add }) => key !== undefined && add.outcome === 'ok');
   return new Map(
     [...Map.groupBy(acknowledged, ({ key }) => key).values()].flatMap((jobs) =>
