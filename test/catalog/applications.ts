@@ -40,13 +40,6 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     says: /order no longer worked through api2 .* returned 500/,
   },
   {
-    behavior: 'half-stays-read-only',
-    about: 'After the database has restarted, every second order fails.',
-    restarts: true,
-    verdict: 'undecided',
-    says: /order no longer worked|no fault explains/,
-  },
-  {
     behavior: 'stays-locked',
     about: 'After the database has restarted, every order gets 409.',
     restarts: true,

@@ -59,3 +59,19 @@ test.each([
     expect(keysOf('cancel').length > 0).toBe(answersAt < Infinity);
   },
 );
+
+test('an action that fails every second time has not recovered, so its last call is a failed one', () => {
+  const traffic = new Traffic(['order'], [], 1);
+  for (const type of ['invoke', 'ok'] as const) traffic.observe({ process: 0, type, f: 'order', key: 'k0' });
+  const final = finalOperations([], traffic);
+  const outcomes: string[] = [];
+  for (let second = 0, next; next !== 'done';) {
+    next = final.next({ ...turn, time: second * 1e9 });
+    if (next === 'wait') second++;
+    if (typeof next === 'string') continue;
+    const type = outcomes.length % 2 === 0 ? 'ok' : 'info';
+    outcomes.push(type);
+    final.observe?.({ process: 0, type, f: 'order', value: { replicas: [] } });
+  }
+  expect(outcomes.at(-1)).toBe('info');
+});

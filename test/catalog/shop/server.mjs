@@ -57,12 +57,8 @@ function api() {
   async function order(key) {
     lastWrite = performance.now();
     writes++;
-    const isReadOnly = {
-      'stays-read-only': true,
-      'one-stays-read-only': name === 'api2',
-      'half-stays-read-only': writes % 2 === 0,
-    }[behavior];
-    if (isReadOnly && isBack()) return [500, 'the connection is read-only'];
+    if (behavior === 'one-stays-read-only' && name === 'api2' && isBack())
+      return [500, 'the connection is read-only'];
     if (behavior === 'stays-locked' && isBack()) return [409, 'the table is locked'];
     if (behavior === 'no-route') return [404, 'no such route'];
     if (behavior === 'loses-sessions' && writes % 5 === 0) return [401, 'who are you?'];
