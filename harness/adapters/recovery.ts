@@ -58,7 +58,7 @@ interface Attempts {
  * Calls each action until it works through every replica, and then continues with another generator. It gives up on an
  * action only after a failed call, so the judge can tell from the last call whether the action has recovered.
  */
-export class Recovery implements OperationGenerator<Operations> {
+export class RecoveryProbes implements OperationGenerator<Operations> {
   readonly #options: RecoveryOptions;
   readonly #checks: () => OperationGenerator<Operations>;
   readonly #waiting: Attempts[];

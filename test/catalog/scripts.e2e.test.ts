@@ -2,8 +2,8 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'vitest';
 import { needs } from '../../docker/products/testing/suites.ts';
-import { runTest } from '../../harness/in-tests/vitest.ts';
-import { noNamespaces, scratch, unless } from '../integration/labrys.ts';
+import type { Result } from '../../harness/record/result.ts';
+import { labrys, noNamespaces, scratch, unless } from '../integration/labrys.ts';
 import { RESTARTS, SCRIPT_ROWS, SCRIPTS, SHOP } from './applications.ts';
 
 const missing = needs('curl');
@@ -18,10 +18,24 @@ describe.skipIf(noNamespaces !== undefined || missing !== '')(
       mkdirSync(commands);
       for (const [name, script] of Object.entries({ ...SCRIPTS, ...scripts }))
         writeFileSync(join(commands, name), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
-      const options = { commands, results: folder.path, time: '6s', seed: 1, options: { behavior } } as const;
-      const { result } = await runTest(SHOP, { ...options, ...(restarts && RESTARTS) });
-      expect(result?.verdict, result?.sentence).toBe(verdict);
-      expect(result?.sentence).toMatch(says);
+      const { nemesis, nemesisInterval, quorum } = RESTARTS;
+      const faults = restarts
+        ? ['--nemesis', nemesis, '--nemesis-interval', nemesisInterval, '--quorum', quorum]
+        : [];
+      const words = `--time 6s --seed 1 --option behavior=${behavior} --json`.split(' ');
+      const { stdout } = await labrys(
+        'test',
+        SHOP,
+        '--commands',
+        commands,
+        '--results',
+        folder.path,
+        ...words,
+        ...faults,
+      );
+      const result = JSON.parse(stdout) as Result;
+      expect(result.verdict, result.sentence).toBe(verdict);
+      expect(result.sentence).toMatch(says);
     });
   },
 );

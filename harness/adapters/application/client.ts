@@ -230,7 +230,7 @@ export async function evaluation(
     else if (exchanges.failure !== undefined) problem = '';
     // A fault may cut off a body, but it does not excuse a check that parses a page such as "not found" as its data.
     else if (error instanceof SyntaxError && isRefusal(exchanges.lastStatus ?? 0))
-      throw new TypeError(`it ignored the status when ${exchanges.lastAnswers.at(-1)}`);
+      throw new Inexcusable(`it ignored the status when ${exchanges.lastAnswers.at(-1)}`, { cause: error });
     else throw error;
   }
   // A request failed, even if the user's check caught the error. The check did not receive the data that it requested, so

@@ -1,6 +1,6 @@
 import type { Key, Operations } from 'knossos-js';
 import type { Invocation, Observation, OperationGenerator, Property, Turn } from '../../workload.ts';
-import { PATIENCE_NS, Recovery, RETRY_NS } from '../recovery.ts';
+import { PATIENCE_NS, RecoveryProbes, RETRY_NS } from '../recovery.ts';
 
 type Next = Invocation<Operations> | 'wait' | 'done';
 
@@ -128,7 +128,7 @@ export const finalOperations = (
   invariants: readonly Property[],
   traffic: Traffic,
 ): OperationGenerator<Operations> =>
-  new Recovery(
+  new RecoveryProbes(
     { steps: traffic.steps, newKey: () => traffic.newKey(), streak: STREAK, concurrency: Infinity },
     () => new FinalChecks(invariants, traffic.keys),
   );

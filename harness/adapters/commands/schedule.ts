@@ -2,7 +2,7 @@
 import type { Operations } from 'knossos-js';
 import type { Random } from '../../random.ts';
 import type { Invocation, Observation, OperationGenerator, Turn } from '../../workload.ts';
-import { PATIENCE_NS, Recovery, RETRY_NS } from '../recovery.ts';
+import { PATIENCE_NS, RecoveryProbes, RETRY_NS } from '../recovery.ts';
 
 export const ROLES = [
   'first',
@@ -130,22 +130,25 @@ export function finalCommands(
   /** The time at which the current check first ran. */
   let began: number | undefined;
   let isLast = false;
-  return new Recovery({ steps, newKey: () => drivers.nextKey(), streak: STREAK, concurrency: 1 }, () => ({
-    next({ time }) {
-      now = time;
-      if (time < dueAt) return 'wait';
-      if (left.length === 0) return 'done';
-      dueAt = Infinity;
-      isLast = time - (began ??= time) >= PATIENCE_NS;
-      return { f: left[0], value: isLast ? LAST_ATTEMPT : undefined } as Next;
-    },
-    observe({ type, f }) {
-      if (type === 'invoke') return;
-      const isRepeated = !isLast && mayPassLater(f as string);
-      dueAt = isRepeated ? now + RETRY_NS : 0;
-      if (isRepeated) return;
-      left.shift();
-      began = undefined;
-    },
-  }));
+  return new RecoveryProbes(
+    { steps, newKey: () => drivers.nextKey(), streak: STREAK, concurrency: 1 },
+    () => ({
+      next({ time }) {
+        now = time;
+        if (time < dueAt) return 'wait';
+        if (left.length === 0) return 'done';
+        dueAt = Infinity;
+        isLast = time - (began ??= time) >= PATIENCE_NS;
+        return { f: left[0], value: isLast ? LAST_ATTEMPT : undefined } as Next;
+      },
+      observe({ type, f }) {
+        if (type === 'invoke') return;
+        const isRepeated = !isLast && mayPassLater(f as string);
+        dueAt = isRepeated ? now + RETRY_NS : 0;
+        if (isRepeated) return;
+        left.shift();
+        began = undefined;
+      },
+    }),
+  );
 }

@@ -1,7 +1,6 @@
 import type { Call, Client, ClientBinding, ProgramSupport, StartedWorkload } from '../../client.ts';
 import { EnvironmentError, ExpectedError, Inexcusable } from '../../errors.ts';
 import { registerRun } from '../../provision/run-registry.ts';
-import { kindOfError } from '../../record/error-kinds.ts';
 import { seeded } from '../../random.ts';
 import { lastOutputLines } from '../../support/last-output.ts';
 import type { System } from '../../system.ts';
@@ -85,6 +84,10 @@ const POLL_MS = 100;
 /** The number of different lines to remember from the output of successful driver commands. */
 const MAX_USUAL_LINES = 1000;
 
+/** Removes the keys, numbers and ids from a line of output. */
+const withoutNumbers = (line: string): string =>
+  line.replaceAll(/\w+/g, (word) => (/\d/.test(word) ? '' : word));
+
 async function untilSetUp(
   { assertions, time, signal, announce }: CommandsRun,
   seconds: number,
@@ -162,7 +165,7 @@ class Executions implements AsyncDisposable {
       const nodes = this.#nodesOf.get(name) ?? new Set();
       if (node !== undefined) this.#nodesOf.set(name, nodes.add(node));
       for (const line of lastLines)
-        if (this.#usualLines.size < MAX_USUAL_LINES) this.#usualLines.add(kindOfError(line));
+        if (this.#usualLines.size < MAX_USUAL_LINES) this.#usualLines.add(withoutNumbers(line));
       return probe && { replicas: [...nodes].toSorted() };
     }
     // If an `eventually_` command cannot reach a service until the end, that counts as a failed check, because the
@@ -177,7 +180,7 @@ class Executions implements AsyncDisposable {
     // The requests of commands are expected to fail during faults. Record the first other failure of each command, so
     // that the result shows its output.
     const isProblem =
-      kind === 'failed' && reportsProblem(ending, (line) => this.#usualLines.has(kindOfError(line)));
+      kind === 'failed' && reportsProblem(ending, (line) => this.#usualLines.has(withoutNumbers(line)));
     const isExpected = this.#run.hadFaults() && kind !== 'late' && kind !== 'broken' && !isProblem;
     if (!signal.aborted && !isExpected && !this.#reported.has(name)) {
       this.#reported.add(name);
