@@ -8,6 +8,8 @@ import type { ClusterSpec, Cluster, Recipe } from '../../runtime.ts';
 import { dockerRuntime } from './docker.ts';
 import { dockerMaintenance } from './maintenance.ts';
 import { connect, type Engine } from './engine/engine.ts';
+import { ensureImage, imageOf } from './image/image.ts';
+import { startRegistry } from './testing/registry.ts';
 import { findTestEnvironment } from './testing/test-environment.ts';
 import { RUN } from './engine/labels.ts';
 
@@ -68,13 +70,27 @@ describe.skipIf(!engine)(`errors of an engine${unless}`, () => {
     expect((await docker.getContainer(node.slice(1)).inspect()).LogPath).toBe('');
   });
 
-  test('a failed build shows the end of its output', async () => {
-    writeFileSync(join(folder, 'Dockerfile'), `FROM ${base}\nRUN echo the flux is low && exit 4\n`);
-    const failure = await refused(built());
-    expect(failure.message).toContain(`image labrys-${run} cannot be built`);
-    expect(failure.message).toContain('returned a non-zero code: 4');
-    expect(failure.message).toContain('the flux is low');
-    expect(await remaining()).toEqual([]);
+  test.each(['RUN', 'RUN --mount=type=tmpfs,target=/tmp'])(
+    'a failed %s shows the end of the build’s output',
+    async (step) => {
+      writeFileSync(
+        join(folder, 'Dockerfile'),
+        `FROM ${base}\n${step} echo the flux is $((1 + 1)) low && exit 4\n`,
+      );
+      const failure = await refused(built());
+      expect(failure.message).toContain(`image labrys-${run} cannot be built`);
+      expect(failure.message).toMatch(/(non-zero code|exit code): 4/);
+      expect(failure.message).toContain('the flux is 2 low');
+      expect(await remaining()).toEqual([]);
+    },
+  );
+
+  test('BuildKit pulls a base image from a registry that requires a token', async () => {
+    await using registry = await startRegistry();
+    writeFileSync(join(folder, 'Dockerfile'), `FROM ${registry.image}\nCOPY --chmod=600 Dockerfile /\n`);
+    await ensureImage(docker, imageOf(built()), () => {}, new AbortController().signal);
+    const { Config } = await docker.getImage(`labrys-${run}`).inspect();
+    expect(Config.Env).toContain('PULLED=yes');
   });
 
   test('an image is rebuilt only when its inputs have changed', async () => {
@@ -103,7 +119,7 @@ describe.skipIf(!engine)(`errors of an engine${unless}`, () => {
     const failure = provision(built(), {
       signal: stop.signal,
       onLog: (line) => {
-        if (String(line['progress']).includes('Step 2'))
+        if (String(line['progress']).includes('sleep 300'))
           setTimeout(() => stop.abort(new Error('interrupted')), 500);
       },
     });
