@@ -70,6 +70,10 @@ function tableOf({ name, exempt }: NodeEnd, cuts: readonly Link[], nodes: readon
       // Allow IPv6 neighbor discovery, because senders would get errors without it. IPv4 uses ARP instead, which these
       // rules do not match.
       'icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert } accept',
+      // Podman's name server has the same address as the clients, but does not belong to the link to them.
+      ...(others.includes(CLIENTS) ? endOf(nodes, CLIENTS, name).addresses : []).map(
+        (address) => `${isPeer(address)} udp ${port === 'dport' ? 'sport' : 'dport'} 53 accept`,
+      ),
       ...[...addresses].map((address) => `${isPeer(address)} drop`),
     ];
     return [

@@ -77,7 +77,7 @@ async function findSandboxes(
   signal.throwIfAborted();
   const machine = resources.use(await startContainerAgent(engine, run, log, failingDisks));
   const hold = await buffer((await machine.start(['cat', '/hold'])).stdout);
-  const network = await createBridgeNetwork(engine, run);
+  const network = await createBridgeNetwork(engine, machine, run);
   log({ message: 'network created', name: network.name, subnet: network.subnet, engine: engine.url });
   const { clientsOn, relay } = await clientsOnEngine(engine, machine, [network.name], resources);
   const clients = clientsOn([network.name]);

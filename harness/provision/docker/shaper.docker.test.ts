@@ -1,8 +1,9 @@
+import { existsSync, readFileSync } from 'node:fs';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import type { Cluster, Link, Network, Node, PacketTrain } from '../../runtime.ts';
 import { dockerRuntime } from './docker.ts';
 import { findTestEnvironment } from './testing/test-environment.ts';
-import { forwardsIpv6 } from './network/bridge-network.ts';
+import { IPV6_FORWARDING } from './network/bridge-network.ts';
 import { testFolder } from '../../support/testing/test-folder.ts';
 
 const { engine, unless } = await findTestEnvironment();
@@ -86,7 +87,9 @@ describe.skipIf(!engine)(`shaping links between containers${unless}`, () => {
   test('cuts and shaping apply to IPv6 too, or nodes have no IPv6', async () => {
     const n2 = cluster.nodes[1] as Node;
     const host6 = n2.member?.host6;
-    expect(host6 !== undefined).toBe(forwardsIpv6());
+    expect(host6 !== undefined).toBe(
+      existsSync(IPV6_FORWARDING) && readFileSync(IPV6_FORWARDING, 'utf8') === '1\n',
+    );
     const { stdout = 'eth0' } = (await n1().exec?.(['cat', '/proc/net/if_inet6'])) ?? {};
     expect(stdout.includes('eth0')).toBe(host6 !== undefined);
     if (host6 === undefined) return;

@@ -15,7 +15,7 @@ const labels = { 'labrys.run': 'r' };
 const copyOf = (model: Model, nodes: readonly string[] = []): Model => {
   const shared = new Set(bindSources(model).filter((path) => existsSync(path)));
   const copies = new Map(pathsToCopy(model, shared).map((path, i) => [path, `/copy/${i}`]));
-  return privateCopy(model, { project: 'test', nodes, labels, copies });
+  return privateCopy(model, { project: 'test', nodes, labels, copies, product: 'Docker' });
 };
 const mounted = (...volumes: readonly Mount[]) =>
   copyOf(project({ db: { image: 'db', volumes } })).services['db']?.volumes;

@@ -45,6 +45,7 @@ export interface CopyRequest {
    */
   readonly labels: Readonly<Record<string, string>>;
   readonly copies: Copies;
+  readonly product: EngineFacts['product'];
 }
 
 /**
@@ -197,7 +198,7 @@ export function privateCopy(model: Model, request: CopyRequest): Model {
         logging: { driver: 'json-file', options: { 'max-size': '100m' } },
         volumes: service.volumes?.map((mount) => privateMount(mount, request.copies)),
       };
-      if (nodes.includes(name)) Object.assign(services, withHolder(own, separate, labels, isConnected));
+      if (nodes.includes(name)) Object.assign(services, withHolder(own, separate, request, isConnected));
       else services[own] = separate;
     }
   const networks = {
@@ -301,15 +302,19 @@ function withAliases(model: Model, name: string, own: string, replica: number): 
 function withHolder(
   name: string,
   service: ComposeService,
-  labels: CopyRequest['labels'],
+  { labels, product }: CopyRequest,
   isConnected: boolean,
 ) {
   const holder = holderOf(name);
   const sysctls = service.sysctls ?? {};
   const ofNetwork = Object.keys(sysctls).filter((key) => key.startsWith('net.'));
+  // Docker gives a container the host name of the container whose network it joins. Podman gives it a name of its own,
+  // which resolves to 127.0.0.1, unless both containers are given the same name.
+  const ownName = product === 'Podman' && { hostname: service['hostname'] ?? name };
   return {
     [holder]: {
       ...only(service, OF_NAMESPACE),
+      ...ownName,
       image: AGENT_IMAGE,
       pull_policy: 'never',
       entrypoint: ['/hold'],
@@ -319,6 +324,7 @@ function withHolder(
     },
     [name]: {
       ...without(service, [...OF_NAMESPACE, 'networks', 'scale']),
+      ...ownName,
       deploy: service.deploy && without(service.deploy, ['replicas']),
       labels: { ...labels, [NODE]: name },
       network_mode: `service:${holder}`,

@@ -179,7 +179,13 @@ async function findSandboxes(
   );
   const copies = await copyFiles(machine, model, await pathOf(ofFiles), signal);
   for (const progress of differencesOf(model, copies)) log({ progress });
-  const copy = privateCopy(model, { project, nodes: [...nodes, ...bystanders, ...callers], labels, copies });
+  const copy = privateCopy(model, {
+    project,
+    nodes: [...nodes, ...bystanders, ...callers],
+    labels,
+    copies,
+    product: facts.product,
+  });
   const containersFor = (names: readonly string[]): readonly string[] =>
     names.flatMap((name) => nodesOf(model, name));
   const linked = [...spec.nodes, ...containersFor([...bystanders, ...callers])];

@@ -1,10 +1,14 @@
 import type Docker from 'dockerode';
 import { readFileSync } from 'node:fs';
 import { EnvironmentError } from '../../../errors.ts';
+import type { Machine } from '../../machine.ts';
+import { readFileOf } from '../../processes.ts';
 import type { Engine } from '../engine/engine.ts';
 import { dockerError, reasonOf } from '../engine/error.ts';
 import { labelsOf, resourceName } from '../engine/labels.ts';
 import { firstHostIn, subnetsFor, ipv6SubnetOf, type Subnet } from './subnet.ts';
+
+export const IPV6_FORWARDING = '/proc/sys/net/ipv6/conf/all/forwarding';
 
 /** The bridge network that connects the containers of one run. */
 export interface BridgeNetwork {
@@ -19,9 +23,13 @@ export interface BridgeNetwork {
  * turn on forwarding permanently, and the machine could lose its own IPv6 connectivity, because Linux ignores router
  * advertisements while forwarding is on.
  */
-export async function createBridgeNetwork({ docker, url }: Engine, run: string): Promise<BridgeNetwork> {
+export async function createBridgeNetwork(
+  { docker }: Engine,
+  { agent }: Machine,
+  run: string,
+): Promise<BridgeNetwork> {
   const name = resourceName(run);
-  const forwards = url.startsWith('unix:') && forwardsIpv6();
+  const forwards = (await readFileOf(agent, 'self', IPV6_FORWARDING)).trim() === '1';
   const refusals = new Set<string>();
   for (const subnet of await freeSubnets(docker, run)) {
     const subnets = [subnet, ...(forwards ? [ipv6SubnetOf(subnet)] : [])];
@@ -66,14 +74,6 @@ export async function freeSubnets(docker: Docker, name: string): Promise<readonl
     used.filter((subnet) => /^[\d.]+\/\d+$/.test(subnet)),
     routeLines().map(routed),
   );
-}
-
-export function forwardsIpv6(): boolean {
-  try {
-    return readFileSync('/proc/sys/net/ipv6/conf/all/forwarding', 'utf8').trim() === '1';
-  } catch {
-    return false;
-  }
 }
 
 function routeLines(): string[] {
