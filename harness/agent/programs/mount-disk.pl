@@ -12,11 +12,18 @@ use Fcntl;
 use POSIX ();
 
 my ($labfs, $pid, $folder, $mountpoint) = @ARGV;
-my ($SETNS, $MOUNT, $UMOUNT) = (POSIX::uname())[4] eq 'x86_64' ? (308, 165, 166) : (268, 40, 39);
-use constant { NEWNS => 0x20000, NOSUID_NODEV => 6, DETACH => 2 };
+my ($SETNS, $MOUNT, $UMOUNT, $PRLIMIT) = (POSIX::uname())[4] eq 'x86_64' ? (308, 165, 166, 302) : (268, 40, 39, 261);
+use constant { NEWNS => 0x20000, NOSUID_NODEV => 6, DETACH => 2, OPEN_FILES => 7 };
 # Keep file descriptors open across exec, so that labfs inherits the FUSE device.
 $^F = 255;
 $SIG{$_} = 'IGNORE' for qw(INT HUP QUIT PIPE);
+
+# labfs keeps many files open, but containerd 2 starts containers with a soft limit of 1,024. Raise it to the hard limit.
+my $limits = "\0" x 16;
+if (syscall($PRLIMIT, 0, OPEN_FILES, 0, $limits) == 0) {
+    $limits = substr($limits, 8) x 2;
+    syscall($PRLIMIT, 0, OPEN_FILES, $limits, 0);
+}
 
 sysopen(my $device, '/dev/fuse', O_RDWR) or die "/dev/fuse: $!\n";
 open(my $namespace, '<', "/proc/$pid/ns/mnt") or die "container: $!\n";
