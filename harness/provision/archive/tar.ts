@@ -1,6 +1,9 @@
-import { readFileSync, statSync } from 'node:fs';
+import { createReadStream, readFileSync, statSync, type Stats } from 'node:fs';
+import { lstat, readdir, readlink } from 'node:fs/promises';
+import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
+import { pipeline } from 'node:stream/promises';
 import { extract, pack, type Extract } from 'tar-stream';
 
 /** A file or directory in a tar archive. */
@@ -23,6 +26,39 @@ export async function packTar(files: readonly TarFile[]): Promise<Buffer> {
   }
   archive.finalize();
   return await buffer(archive);
+}
+
+/**
+ * Packs a file or a directory under the given name, while `archive` is being read. Symbolic links are kept as links,
+ * and sockets and devices are left out. `packed` rejects if a file cannot be read, or if `attributesOf` throws.
+ */
+export function packTree(
+  path: string,
+  name: string,
+  signal: AbortSignal,
+  attributesOf: (found: Stats) => { readonly mode: number; readonly uid: number; readonly gid: number },
+): { readonly archive: Readable; readonly packed: Promise<void> } {
+  const archive = pack();
+  const add = async (from: string, as: string): Promise<void> => {
+    const found = await lstat(from);
+    const { mtime, size } = found;
+    const header = { name: as, mtime, ...attributesOf(found) };
+    if (found.isSymbolicLink()) archive.entry({ ...header, type: 'symlink', linkname: await readlink(from) });
+    else if (found.isDirectory()) {
+      archive.entry({ ...header, type: 'directory' });
+      for (const entry of await readdir(from)) await add(join(from, entry), `${as}/${entry}`);
+    } else if (found.isFIFO()) archive.entry({ ...header, type: 'fifo' });
+    else if (found.isFile() && size === 0) archive.entry(header, '');
+    // A file may grow in the meantime, so only the bytes that the header announces are read.
+    else if (found.isFile())
+      await pipeline(createReadStream(from, { end: size - 1 }), archive.entry({ ...header, size }), {
+        signal,
+      });
+  };
+  return {
+    archive: Readable.from(archive, { objectMode: false }),
+    packed: add(path, name).then(() => archive.finalize()),
+  };
 }
 
 /**

@@ -6,13 +6,11 @@
  * host, and if Labrys runs in a container. Files that the engine cannot see are therefore sent to it.
  */
 import { addAbortListener } from 'node:events';
-import { createReadStream, existsSync, readFileSync, type Stats } from 'node:fs';
-import { lstat, readdir, readlink } from 'node:fs/promises';
-import { join } from 'node:path';
+import { existsSync, readFileSync, type Stats } from 'node:fs';
+import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
-import { pipeline } from 'node:stream/promises';
-import { pack, type Pack } from 'tar-stream';
 import { EnvironmentError } from '../../../errors.ts';
+import { packTree } from '../../archive/tar.ts';
 import { eachOf } from '../../cluster.ts';
 import { identityAt, identityOf, readFileOf } from '../../processes.ts';
 import type { ContainerAgent } from '../agent/agent.ts';
@@ -97,11 +95,11 @@ async function run(
   machine: ContainerAgent,
   command: readonly string[],
   signal: AbortSignal,
-  input?: Pack,
+  input?: Readable,
 ): Promise<void> {
   const program = await machine.start(command);
   using _ = addAbortListener(signal, () => program.close());
-  input?.on('error', () => program.close()).pipe(program.stdin as never);
+  input?.on('error', () => program.close()).pipe(program.stdin);
   program.stdout.resume();
   const [errors, code] = await Promise.all([text(program.stderr), program.ended]);
   program.close();
@@ -111,28 +109,11 @@ async function run(
 /** Sends a file or a directory to the agent's container, where it gets the given name. */
 async function send(machine: ContainerAgent, path: string, name: string, signal: AbortSignal): Promise<void> {
   const [uidOf, gidOf] = [await idMap(machine, 'uid_map'), await idMap(machine, 'gid_map')];
-  const archive = pack();
   let total = 0;
-  const add = async (from: string, as: string): Promise<void> => {
-    const found = await lstat(from);
-    const { mtime, size } = found;
-    const header = { name: as, mtime, mode: modeOf(found), uid: uidOf(found.uid), gid: gidOf(found.gid) };
-    if (found.isSymbolicLink()) archive.entry({ ...header, type: 'symlink', linkname: await readlink(from) });
-    else if (found.isDirectory()) {
-      archive.entry({ ...header, type: 'directory' });
-      for (const entry of await readdir(from)) await add(join(from, entry), `${as}/${entry}`);
-    } else if (found.isFIFO()) archive.entry({ ...header, type: 'fifo' });
-    else if (found.isFile()) {
-      if ((total += size) > MAX_GB * 2 ** 30) throw new Error(TOO_LARGE);
-      // A file may grow in the meantime, as the run's own log does if the results are inside the directory.
-      if (size === 0) archive.entry(header, '');
-      else
-        await pipeline(createReadStream(from, { end: size - 1 }), archive.entry({ ...header, size }), {
-          signal,
-        });
-    }
-  };
-  const packed = add(path, name).then(() => archive.finalize());
+  const { archive, packed } = packTree(path, name, signal, (found) => {
+    if (found.isFile() && (total += found.size) > MAX_GB * 2 ** 30) throw new Error(TOO_LARGE);
+    return { mode: modeOf(found), uid: uidOf(found.uid), gid: gidOf(found.gid) };
+  });
   const extract = ['tar', '--extract', '--numeric-owner', '--preserve-permissions', '-C', FILES_IN_AGENT];
   try {
     await Promise.all([packed, run(machine, extract, signal, archive)]);

@@ -1,6 +1,6 @@
 import type Docker from 'dockerode';
 import { EnvironmentError } from '../../../errors.ts';
-import { linesOfTrace } from '../image/buildkit.ts';
+import { linesOfTrace } from './buildkit-trace.ts';
 
 /** Writes a line to the run's log. See {@link ClusterSpec.log}. */
 export type ProgressLog = (line: Readonly<Record<string, unknown>>) => void;
