@@ -56,11 +56,6 @@ export function nodeIntervals(
   return [...roles.flatMap((role) => splitAtDeposition(role, leaders)), ...impaired, ...died];
 }
 
-/** Returns an interval's label and its abbreviations, longest first, such as `leader · term 4`, `term 4` and `4`. */
-export function shortLabels({ label, term }: Pick<NodeInterval, 'label' | 'term'>): readonly string[] {
-  return term === undefined ? [label] : [label, `term ${term}`, String(term)];
-}
-
 /** Splits a leader's interval at the point where another node becomes the leader in a later term. */
 function splitAtDeposition(interval: NodeInterval, leaders: readonly NodeInterval[]): NodeInterval[] {
   const { term } = interval;

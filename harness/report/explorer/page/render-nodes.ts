@@ -1,5 +1,5 @@
 import { intervalTokens } from '../../markup/palette.ts';
-import { shortLabels } from '../../nodes/intervals.ts';
+import { shortLabels } from '../../nodes/short-labels.ts';
 import { font, nameRow, within, x, type Scene } from './scene.ts';
 
 /** The height of a node's bar when messages are hidden, and when they are shown between the rows. */
