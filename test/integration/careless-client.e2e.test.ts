@@ -1,12 +1,18 @@
-import { readFileSync } from 'node:fs';
+import { globSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Result } from '../../harness/record/result.ts';
-import { labrys, noNamespaces, scratch, unless } from './labrys.ts';
+import { labrys, noNamespaces, scratch, start, unless } from './labrys.ts';
 
 const system = join(import.meta.dirname, 'careless-client.ts');
-const run = (results: string, ...options: readonly string[]) =>
-  labrys('test', system, ...'--time 2s --rate 50 --seed 1 --json --results'.split(' '), results, ...options);
+const command = (results: string, ...options: readonly string[]) => [
+  'test',
+  system,
+  ...'--time 2s --rate 50 --seed 1 --json --results'.split(' '),
+  results,
+  ...options,
+];
+const run = (results: string, ...options: readonly string[]) => labrys(...command(results, ...options));
 
 describe.skipIf(noNamespaces)(unless(noNamespaces, 'an unhandled error'), () => {
   test('makes its client fail, and the history is still checked', async () => {
@@ -34,7 +40,14 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'an unhandled error'), () => 
 
   test('is reported as a bug in Labrys if Labrys’ own code made a mistake', async () => {
     using results = scratch();
-    const { code, stderr } = await run(results.path, '--bug', 'in-labrys');
+    // Labrys exits at once, so the run stays registered in the temporary directory until `labrys clean` removes it.
+    const env = { TMPDIR: results.path };
+    const { code, stderr } = await start(command(results.path, '--bug', 'in-labrys'), env).finished;
     expect([code, stderr]).toEqual([70, expect.stringContaining('this is a bug in Labrys')]);
+    const registered = () => readdirSync(results.path).filter((name) => name.startsWith('labrys-local-'));
+    expect(registered()).toHaveLength(1);
+    const [name = ''] = globSync('2*', { cwd: results.path });
+    await start(['clean', name, '--results', results.path], env).finished;
+    expect(registered()).toEqual([]);
   });
 });
