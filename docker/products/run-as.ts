@@ -13,7 +13,7 @@ const packages = { mysql: 'mariadb-server galera-4 rsync', postgres: 'postgresql
  */
 export function runAs(
   user: keyof typeof packages | 'nobody',
-  self: Member,
+  self: Pick<Member, 'data'>,
   { runtime }: Settings,
   script: string,
   ...args: readonly string[]

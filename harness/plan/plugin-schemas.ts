@@ -95,7 +95,12 @@ const command = v.message(v.pipe(v.array(string), v.nonEmpty()), ({ input }) =>
     ? `a list of arguments, ${JSON.stringify(input.trim().split(/\s+/))}`
     : 'a list of the program and its arguments',
 );
-const recipe = record({ command, env: v.optional(mapOf(string)), files: v.optional(mapOf(string)) });
+const recipe = record({
+  command,
+  initialData: v.optional(command),
+  env: v.optional(mapOf(string)),
+  files: v.optional(mapOf(string)),
+});
 
 /**
  * Validates a value that a system's `recipe` returned, and lists every problem that would prevent a node from starting.

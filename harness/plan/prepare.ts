@@ -39,6 +39,7 @@ export interface PreparedTest {
   readonly settings: Settings;
   readonly runtime: SelectedRuntime;
   readonly upgrade?: ClusterSpec['upgrade'];
+  readonly initialCopies?: ClusterSpec['initialCopies'];
 }
 
 /** A prepared test together with the environment of one of its runs. */

@@ -133,6 +133,8 @@ async function startNodes(
 
   const members = membersAt(spec, sandboxes);
   const recipes = members.map((self) => spec.recipe(self, members));
+  // Copy one node's data at a time, so that the data is created only once.
+  for (const [i, sandbox] of sandboxes.entries()) await sandbox.copyInitialData?.(recipes[i] as Recipe);
   const nodes = await eachOf(requests, async (request, i) => {
     const { sandbox } = request;
     const [member, recipe] = [members[i] as Member, recipes[i] as Recipe];

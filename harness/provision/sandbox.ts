@@ -42,6 +42,8 @@ export interface Sandbox extends NodeEnd {
    * be started.
    */
   prepare?(recipe: Recipe): Promise<Recipe>;
+  /** Puts a copy of {@link Recipe.initialData} into the data directory. Call it before a disk is mounted there. */
+  copyInitialData?(recipe: Recipe): Promise<void>;
   /**
    * The container for the node's new version, if that version uses a different image. It shares the network namespace
    * and the data directory with the original container.

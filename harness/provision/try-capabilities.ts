@@ -11,6 +11,7 @@ import {
 } from '../runtime.ts';
 import { poll } from './processes.ts';
 import { registerRun } from './run-registry.ts';
+import { supportedCapabilities } from './supported-capabilities.ts';
 import { waitingFor } from '../support/waiting.ts';
 
 /** A test for a capability that not every machine supports. */
@@ -144,21 +145,36 @@ export async function tryCapabilities(
 
 let clusters = 0;
 
+interface TrialOptions {
+  /** The capabilities that need a trial. All others are assumed to work. */
+  readonly uncertain?: readonly string[];
+  /**
+   * Returns data that changes whenever the outcome of a trial might. If it is given, later commands do not repeat a
+   * trial that succeeded.
+   */
+  readonly describeMachine?: () => Promise<unknown>;
+}
+
 /**
  * Implements {@link Runtime.whyUnavailable} by trying out the capability in question. `tryOut` performs that test, and
- * may test other capabilities along with it. Only the capabilities in `uncertain` are tested, and all others are
- * assumed to work.
+ * may test other capabilities along with it.
  */
 export function reasonsFrom(
   tryOut: (capability: Capability) => Promise<readonly Diagnosis[]>,
-  uncertain: readonly string[] = Object.keys(trials),
+  { uncertain = Object.keys(trials), describeMachine }: TrialOptions = {},
 ): Runtime['whyUnavailable'] {
   const reasonFor = async (capability: Capability): Promise<string | undefined> => {
-    // If no node can be started at all, ignore the error here, because the run itself will report it.
-    const found = uncertain.includes(capability) ? await tryOut(capability).catch(() => []) : [];
+    if (!uncertain.includes(capability)) return undefined;
+    // If no node can be started at all, ignore the errors here, because the run itself will report them.
+    const supported = await describeMachine?.()
+      .then(supportedCapabilities)
+      .catch(() => undefined);
+    if (supported?.has(capability)) return undefined;
+    const found = (await tryOut(capability).catch(() => [])).filter((one) => one.capability === capability);
     const reasons = found
-      .filter((one) => one.capability === capability && !one.works)
+      .filter(({ works }) => !works)
       .map(({ what, detail, hint }) => `${what}: ${detail}${hint === undefined ? '' : `. ${hint}`}`);
+    if (found.length > 0 && reasons.length === 0) supported?.add(capability);
     return reasons.join(' ') || undefined;
   };
   // Cache the results, because each test starts a node, which takes seconds.

@@ -219,7 +219,7 @@ async function recordEvents(run: Running, recording: Recording): Promise<Recorde
 }
 
 function provision(prepared: OpenTest, folder: string, log: Log, signal: AbortSignal): Promise<Cluster> {
-  const { plan, system, settings, faults, environment, upgrade } = prepared;
+  const { plan, system, settings, faults, environment, upgrade, initialCopies } = prepared;
   return environment.runtime.provision(
     {
       run: plan.run,
@@ -229,6 +229,7 @@ function provision(prepared: OpenTest, folder: string, log: Log, signal: AbortSi
       failingDisks: needFailingDisks(faults.values()),
       recipe: (self, members) => system.recipe(self, members, settings),
       upgrade,
+      initialCopies,
       log,
     },
     signal,

@@ -62,6 +62,11 @@ export function filesOf(self: Member, members: readonly Member[]): Readonly<Reco
   };
 }
 
+/** The script that creates a database in `initial`, for use as the recipe's `initialData`. */
+export const INITIALIZE_SCRIPT = `
+PATH=$PATH:/usr/sbin
+mariadb-install-db --no-defaults --datadir="$PWD/initial" --tmpdir="$PWD" --innodb-log-file-size=8M --auth-root-authentication-method=normal`;
+
 /**
  * The script that starts a server. Its arguments are the data directory and the address of the preceding member in the
  * cluster. On its first start, the server waits until that member is listening.
@@ -79,7 +84,9 @@ mkdir -p tmp
 chmod 644 my.cnf
 if [ ! -e database ]; then
   rm -rf new
-  mariadb-install-db --defaults-file=my.cnf --wsrep-on=OFF --datadir="$1/new" --auth-root-authentication-method=normal > install.log
+  if [ -e initial ]; then mv initial new; else
+    mariadb-install-db --defaults-file=my.cnf --wsrep-on=OFF --datadir="$1/new" --auth-root-authentication-method=normal > install.log
+  fi
   cp grastate.dat gvwstate.dat new
   find new -exec sync {} +
   mv new database

@@ -3,7 +3,7 @@ import { debianVersions } from '../debian-image.ts';
 import { connectTo, queryOnce } from '../mysql-session.ts';
 import { runAs } from '../run-as.ts';
 import { clients, GALERA, SCHEMA } from './clients.ts';
-import { filesOf, START_SCRIPT } from './start.ts';
+import { filesOf, INITIALIZE_SCRIPT, START_SCRIPT } from './start.ts';
 
 const versions = debianVersions('galera', import.meta.dirname, { '10.11.19': 'bookworm', '11.8.9': 'sid' });
 
@@ -36,6 +36,7 @@ export default defineSystem({
       START_SCRIPT,
       members[members.indexOf(self) - 1]?.address('group') ?? '',
     ),
+    initialData: runAs('mysql', { data: '.' }, settings, INITIALIZE_SCRIPT),
     files: filesOf(self, members),
     ...versions.imageOf(settings.options),
   }),

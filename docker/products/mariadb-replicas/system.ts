@@ -2,7 +2,7 @@ import { join } from 'node:path';
 import { parseAddress } from 'labrys';
 import { debianVersions } from '../debian-image.ts';
 import { isWritable } from '../mysql-replicas/operator.ts';
-import { filesOf, replicatedSystem, startScript } from '../mysql-replicas/replicated-system.ts';
+import { commandsOf, filesOf, replicatedSystem } from '../mysql-replicas/replicated-system.ts';
 import { runAs } from '../run-as.ts';
 import { WAIT_MS } from '../session-tokens.ts';
 import type { Query } from '../sql-session.ts';
@@ -12,10 +12,9 @@ const versions = debianVersions('galera', join(import.meta.dirname, '../galera')
   '11.8.9': 'sid',
 });
 
-const START_SCRIPT = startScript(
-  'mariadb-install-db --no-defaults --datadir="$1/new" --tmpdir="$1/tmp" --innodb-log-file-size=8M --skip-test-db',
-  'mariadbd --defaults-file=my.cnf',
-);
+const INITIALIZE =
+  'mariadb-install-db --no-defaults --datadir="$1/new" --tmpdir="$1/tmp" --innodb-log-file-size=8M --skip-test-db';
+const SERVER = 'mariadbd --defaults-file=my.cnf';
 
 /**
  * A session's token is the sequence number of a GTID, which has the form `DOMAIN-SERVER-NUMBER`. The number is
@@ -26,7 +25,7 @@ export default replicatedSystem<number>({
   about: 'MariaDB with asynchronous replication: a primary and replicas, with failover by an operator',
   version: versions.option,
   recipe: (self, _, settings) => ({
-    command: runAs('mysql', self, settings, START_SCRIPT),
+    ...commandsOf(self, INITIALIZE, SERVER, (script, data) => runAs('mysql', { data }, settings, script)),
     files: filesOf(self, {
       // Use a small redo log, because Labrys keeps the nodes' data directories after a violation.
       innodb_log_file_size: '8M',

@@ -1,4 +1,12 @@
-import { defineSystem, type Member, type Node, parseAddress, type System, type SystemOption } from 'labrys';
+import {
+  defineSystem,
+  type Member,
+  type Node,
+  parseAddress,
+  type Recipe,
+  type System,
+  type SystemOption,
+} from 'labrys';
 import { eventually, leadersAmong } from '../http-api.ts';
 import { connectTo, type MysqlProduct, queryOnce } from '../mysql-session.ts';
 import { sessionsClient, tokensOption } from '../session-tokens.ts';
@@ -133,10 +141,28 @@ GRANT ALL ON test.* TO client@'%';
 }
 
 /**
- * Returns the Bash script that starts a server, with the data directory as `$1`. On the first start, the command
- * `initialize` creates a database in the directory `new`, which is renamed once it is complete and synced.
+ * Returns the commands that start a server and that create its first database. On the first start, a server uses the
+ * database in `initial` if Labrys has put one there. Otherwise it creates one, which is renamed once it is complete and
+ * synced.
+ *
+ * @param initialize A Bash command that creates a database in `$1/new`, where `$1` is the data directory.
+ * @param run Returns the command that runs a Bash script with the given `$1`.
  */
-export const startScript = (initialize: string, server: string): string => `
+export const commandsOf = (
+  { data }: Member,
+  initialize: string,
+  server: string,
+  run: (script: string, data: string) => readonly string[],
+): Pick<Recipe, 'command' | 'initialData'> => ({
+  command: run(startScript(initialize, server), data),
+  // Each server needs its own UUID, which MySQL generates if `auto.cnf` is missing.
+  initialData: run(
+    `set -e -- "$PWD"; PATH=$PATH:/usr/sbin; mkdir tmp; ${initialize}; rm -f new/auto.cnf; mv new initial`,
+    '.',
+  ),
+});
+
+const startScript = (initialize: string, server: string): string => `
 set -e
 cd "$1"
 PATH=$PATH:/usr/sbin
@@ -144,8 +170,10 @@ mkdir -p tmp
 chmod 644 my.cnf
 if [ ! -e database ]; then
   rm -rf new
-  ${initialize} > initialize.log 2>&1
-  find new -exec sync {} +
+  if [ -e initial ]; then mv initial new; else
+    ${initialize} > initialize.log 2>&1
+    find new -exec sync {} +
+  fi
   mv new database
   sync .
 fi

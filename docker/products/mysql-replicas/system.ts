@@ -2,14 +2,13 @@ import { parseAddress, type Settings, UsageError } from 'labrys';
 import { condaVersions } from '../conda-versions.ts';
 import { WAIT_MS, withTokens } from '../session-tokens.ts';
 import { formatGtids, type Gtids, mergeGtids, parseGtids } from './gtids.ts';
-import { filesOf, replicatedSystem, startScript } from './replicated-system.ts';
+import { commandsOf, filesOf, replicatedSystem } from './replicated-system.ts';
 
 const versions = condaVersions('mysql-server', '9.6.0', { program: 'mysqld' });
 
-const START_SCRIPT = startScript(
-  'mysqld --no-defaults --user=root --initialize-insecure --datadir="$1/new" --innodb-redo-log-capacity=16M',
-  'mysqld --defaults-file=my.cnf --user=root',
-);
+const INITIALIZE =
+  'mysqld --no-defaults --user=root --initialize-insecure --datadir="$1/new" --innodb-redo-log-capacity=16M';
+const SERVER = 'mysqld --defaults-file=my.cnf --user=root';
 
 export default replicatedSystem<Gtids>({
   name: 'mysql-replicas',
@@ -17,7 +16,7 @@ export default replicatedSystem<Gtids>({
   version: versions.option,
   promises: withTokens('causal'),
   recipe: (self, _, settings) => ({
-    command: ['bash', '-c', START_SCRIPT, 'bash', self.data],
+    ...commandsOf(self, INITIALIZE, SERVER, (script, data) => ['bash', '-c', script, 'bash', data]),
     files: filesOf(self, {
       mysqlx: 'OFF',
       // Use a small redo log, because Labrys keeps the nodes' data directories after a violation.

@@ -1,4 +1,4 @@
-import { type Member, parseAddress, type Settings } from 'labrys';
+import { type Member, parseAddress, type Recipe, type Settings } from 'labrys';
 import { condaVersions } from '../conda-versions.ts';
 import { CREATE_SCRATCH } from '../scratch-directory.ts';
 
@@ -94,20 +94,38 @@ SET sql_log_bin = 1;
   };
 }
 
-export const startCommand = (self: Member, settings: Settings): readonly string[] => [
-  'bash',
-  '-c',
-  START_SCRIPT,
-  'bash',
-  self.data,
-  `--${redoLogOf(settings).join('=')}`,
-];
+/** Returns the commands that start a server and that create its first database. */
+export function commandsOf(self: Member, settings: Settings): Pick<Recipe, 'command' | 'initialData'> {
+  const run = (script: string, data: string) => [
+    'bash',
+    '-c',
+    script,
+    'bash',
+    data,
+    `--${redoLogOf(settings).join('=')}`,
+  ];
+  return {
+    command: run(START_SCRIPT, self.data),
+    // Each server needs its own UUID, which it generates if `auto.cnf` is missing.
+    initialData: run(`set -e${FIND_PATHS}${initialize('"$PWD/initial"')}; rm initial/auto.cnf`, '.'),
+  };
+}
+
+/** The oldest builds on conda-forge look for their plugins and messages in the wrong directories. */
+const FIND_PATHS = `
+base=$(dirname "$(readlink -f "$(command -v mysqld)")")/..
+paths=()
+[ ! -d "$base/conda-meta" ] || paths=(--plugin-dir="$base/lib/plugin" --lc-messages-dir="$base/share/mysql")`;
+
+const initialize = (folder: string): string => `
+mysqld --no-defaults --user=root "\${paths[@]}" --initialize-insecure --innodb-flush-method=nosync --datadir=${folder} "$2"`;
 
 /**
  * The script that starts a server. `$1` is the data directory, and `$2` is the flag for the size of the redo log.
  *
- * On the first start, the script creates the database in a temporary directory, and renames the directory once it is
- * complete and synced. It does not start Group Replication at that point, because there is no group to join yet.
+ * On the first start, the script uses the database in `initial` if Labrys has put one there. Otherwise it creates the
+ * database in a temporary directory, and renames the directory once it is complete and synced.
+ * It does not start Group Replication at that point, because there is no group to join yet.
  * The database is initialized outside the data directory and then copied, because initialization makes many small
  * writes and syncs, which are slow in Labrys' file system.
  */
@@ -115,20 +133,16 @@ const START_SCRIPT = `
 set -e
 cd "$1"
 mkdir -p tmp
-chmod 644 my.cnf
-# The oldest builds on conda-forge look for their plugins and messages in the wrong directories.
-base=$(dirname "$(readlink -f "$(command -v mysqld)")")/..
-paths=()
-[ ! -d "$base/conda-meta" ] || paths=(--plugin-dir="$base/lib/plugin" --lc-messages-dir="$base/share/mysql")
+chmod 644 my.cnf${FIND_PATHS}
 first=
 if [ ! -e database ]; then
   rm -rf new
-  (${CREATE_SCRATCH}
-    mysqld --no-defaults --user=root "\${paths[@]}" --initialize-insecure --innodb-flush-method=nosync \\
-      --datadir="$scratch/new" "$2"
-    cp -R --sparse=never "$scratch/new" new
-  ) 2> initialize.log
-  find new -exec sync {} +
+  if [ -e initial ]; then mv initial new; else
+    (${CREATE_SCRATCH}${initialize('"$scratch/new"')}
+      cp -R --sparse=never "$scratch/new" new
+    ) 2> initialize.log
+    find new -exec sync {} +
+  fi
   mv new database
   sync .
   first=--group-replication-start-on-boot=OFF

@@ -4,7 +4,7 @@ import { connectTo, queryOnce } from '../mysql-session.ts';
 import { ballastOption, ballastStatement, pausesOption, WORKLOAD_TABLES } from '../sql-variations.ts';
 import { admin } from './admin.ts';
 import { ADMIN, clients, SCHEMA } from './clients.ts';
-import { filesOf, startCommand, versions } from './start.ts';
+import { commandsOf, filesOf, versions } from './start.ts';
 
 /**
  * The timeout for `START GROUP_REPLICATION`, which does not return until the server has joined the group or given up.
@@ -59,7 +59,7 @@ export default defineSystem({
   },
   packages: () => ['mysql2@3'],
   recipe: (self, members, settings) => ({
-    command: startCommand(self, settings),
+    ...commandsOf(self, settings),
     files: filesOf(self, members, settings),
     ...versions.recipeOf(settings),
   }),

@@ -1,4 +1,4 @@
-import type { Member, Settings } from 'labrys';
+import type { Member, Recipe, Settings } from 'labrys';
 import { condaVersions } from '../conda-versions.ts';
 import { debianVersions } from '../debian-image.ts';
 import { runAs } from '../run-as.ts';
@@ -11,17 +11,20 @@ export const versions = condaVersions(
 );
 
 /**
- * Returns the command that starts a server. A conda-forge build runs as `nobody`, because only Debian's package creates
- * the user `postgres`.
+ * Returns the commands that start a server and that create its first database. A conda-forge build runs as `nobody`,
+ * because only Debian's package creates the user `postgres`.
  */
-export const startCommand = (self: Member, primary: Member, settings: Settings): readonly string[] =>
-  runAs(
-    versions.usesConda(settings) ? 'nobody' : 'postgres',
-    self,
-    settings,
-    START_SCRIPT,
-    self === primary ? '' : primary.address('sql'),
-  );
+export function commandsOf(
+  self: Member,
+  primary: Member,
+  settings: Settings,
+): Pick<Recipe, 'command' | 'initialData'> {
+  const user = versions.usesConda(settings) ? 'nobody' : 'postgres';
+  return {
+    command: runAs(user, self, settings, START_SCRIPT, self === primary ? '' : primary.address('sql')),
+    initialData: runAs(user, { data: '.' }, settings, `set -e${FIND_PROGRAMS}${initialize('initial')}`),
+  };
+}
 
 /**
  * A Bash snippet that puts PostgreSQL's own programs first on the `PATH`, ahead of any Debian wrappers. It uses the
@@ -32,24 +35,42 @@ export const FIND_PROGRAMS = `
 PATH=$(dirname "$(readlink -f "$(command -v initdb || ls -v /usr/lib/postgresql/*/bin/initdb | tail -n 1)")"):$PATH`;
 
 /**
- * The script that starts a server. On the first start, the primary creates a database, and a standby copies the
- * primary's database. Both work in a temporary directory, which is renamed once it is complete. Everything is synced,
- * because a power failure may follow soon.
+ * Returns a Bash snippet that creates a database in a directory. It drops the two template databases, which hold two
+ * thirds of the files that a standby must copy and that a server must sync after every crash.
+ */
+const initialize = (folder: string): string => `
+initdb --no-sync --auth=trust --wal-segsize=1 --username=postgres --encoding=UTF8 --locale=C ${folder}
+printf '%s\\n' 'UPDATE pg_database SET datistemplate = false' 'DROP DATABASE template'{0,1} |
+  postgres --single -F -D ${folder} -c exit_on_error=on postgres`;
+
+/**
+ * The script that starts a server. On the first start, it uses the database in `initial` if Labrys has put one there.
+ * All nodes then have the same database, so a standby needs only the primary's address. Otherwise the primary creates a
+ * database, and a standby copies it. Both work in a temporary directory, which is renamed once it is complete.
+ * Everything is synced, because a power failure may follow soon.
  *
  * File operations in a node's data directory are slow, because they pass through Labrys' file system. The primary
- * therefore runs `initdb` elsewhere and copies the result. It also drops the two template databases, which hold two
- * thirds of the files that a standby must copy and that a server must sync after every crash.
+ * therefore runs `initdb` elsewhere and copies the result.
  */
 const START_SCRIPT = `
 set -e
 cd "$1"${FIND_PROGRAMS}
 until [ -e database ]; do
   rm -rf new
-  if [ -z "$2" ]; then
-    (${CREATE_SCRATCH}
-      initdb --no-sync --auth=trust --wal-segsize=1 --username=postgres --encoding=UTF8 --locale=C "$scratch/new"
-      printf '%s\\n' 'UPDATE pg_database SET datistemplate = false' 'DROP DATABASE template'{0,1} |
-        postgres --single -F -D "$scratch/new" -c exit_on_error=on postgres
+  if [ -e initial ]; then
+    source="primary_conninfo = 'user=postgres host=\${2%:*} port=\${2#*:}'"
+    if [ -z "$2" ]; then :
+    elif [ "$(cut -d. -f1 initial/PG_VERSION)" -lt 12 ]; then
+      printf '%s\\n' 'standby_mode = on' "$source" > initial/recovery.conf
+      sync initial/recovery.conf initial
+    else
+      echo "$source" >> initial/postgresql.auto.conf
+      touch initial/standby.signal
+      sync initial/postgresql.auto.conf initial/standby.signal initial
+    fi
+    mv initial new
+  elif [ -z "$2" ]; then
+    (${CREATE_SCRATCH}${initialize('"$scratch/new"')}
       cp -R "$scratch/new" new
       initdb --sync-only new
     ) > initdb.log

@@ -8,6 +8,7 @@ import { adoptContainer, enterContainer } from '../processes.ts';
 import { reasonsFrom, tryCapabilities } from '../try-capabilities.ts';
 import { AGENT_IMAGE, agentImage, startContainerAgent } from './agent/agent.ts';
 import { startContainer } from './container.ts';
+import { describeEngine } from './engine/describe-engine.ts';
 import { connect, type Engine } from './engine/engine.ts';
 import { removeRun } from './engine/remove.ts';
 import { imageId } from './image/base-image.ts';
@@ -29,8 +30,24 @@ import { clientsOnEngine } from './network/clients.ts';
 export function dockerRuntime(findEngine: () => Promise<Engine> = connect): Runtime {
   return {
     ...sandboxRuntime('docker', async (...given) => await findSandboxes(await findEngine(), ...given)),
-    whyUnavailable: reasonsFrom(async (only) => await tryEngine(await findEngine(), only)),
+    whyUnavailable: reasonsFrom(async (only) => await tryEngine(await findEngine(), only), {
+      describeMachine: async () => await describeForTrials(await findEngine()),
+    }),
   };
+}
+
+/** Describes everything about an engine on which its capabilities depend. */
+async function describeForTrials({ docker, url }: Engine): Promise<unknown> {
+  const { product, version, info } = await describeEngine(docker);
+  const settings = [
+    'Name',
+    'KernelVersion',
+    'SecurityOptions',
+    'CgroupDriver',
+    'CgroupVersion',
+    'DefaultRuntime',
+  ];
+  return [url, product, version, ...settings.map((name) => info[name]), await imageId(docker, AGENT_IMAGE)];
 }
 
 /**

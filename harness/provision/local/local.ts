@@ -1,6 +1,7 @@
-import { mkdirSync, symlinkSync } from 'node:fs';
+import { mkdirSync, statSync, symlinkSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { agentScript } from '../../agent/agent.ts';
+import { NODE_FOLDER } from '../../agent/disk/node-disk.ts';
 import { commandPath } from '../../support/command-path.ts';
 import { EnvironmentError, UsageError } from '../../errors.ts';
 import { missingCommand } from '../../support/missing-command.ts';
@@ -12,8 +13,10 @@ import { nodeFolder } from '../output.ts';
 import type { Sandbox } from '../sandbox.ts';
 import { encode } from '../processes.ts';
 import { registerRun } from '../run-registry.ts';
+import { readProc } from '../supported-capabilities.ts';
 import { reasonsFrom, tryCapabilities } from '../try-capabilities.ts';
 import { insideNamespace } from './enter-namespace.ts';
+import { copyInitialData } from './initial-data.ts';
 import { createLocalNetwork, maxNodes } from './network.ts';
 import { thisMachine } from './this-machine.ts';
 
@@ -26,14 +29,27 @@ export function localRuntime(): Runtime {
   return {
     ...runtime,
     mechanisms: { ...runtime.mechanisms, cut: 'the kernel’s neighbor tables' },
-    whyUnavailable: reasonsFrom((only) => tryCapabilities(runtime, only), optional),
+    whyUnavailable: reasonsFrom((only) => tryCapabilities(runtime, only), {
+      uncertain: optional,
+      describeMachine,
+    }),
   };
 }
 
 /** The capabilities that this machine might not support. Each is tested when a fault first needs it. */
 const optional: readonly Capability[] = ['shape', 'clock', 'group', 'disk'];
 
-const findSandboxes: FindSandboxes = async ({ run, folder, nodes, log }, resources) => {
+/** Describes everything about this machine and this user on which the optional capabilities depend. */
+const describeMachine = async (): Promise<unknown> => [
+  process.env['PATH'],
+  statSync('/dev/fuse', { throwIfNoEntry: false })?.mode,
+  ...(await Promise.all(
+    ['self/uid_map', 'self/cgroup', 'self/attr/current', 'sys/kernel/yama/ptrace_scope'].map(readProc),
+  )),
+];
+
+const findSandboxes: FindSandboxes = async (spec, resources, signal) => {
+  const { run, folder, nodes, log } = spec;
   if (!insideNamespace()) {
     throw new EnvironmentError(
       'the local runtime needs its own namespaces, and this process has not entered them',
@@ -59,7 +75,10 @@ const findSandboxes: FindSandboxes = async ({ run, folder, nodes, log }, resourc
     const container = { id: pid, pid: Number(pid), started: Number(started) };
     const start: Start = (command) => machine.startProgram(['programs/hold.pl', hold, '--', ...command]);
     const prepare = async (recipe: Recipe): Promise<Recipe> => ({ ...recipe, command: resolved(recipe) });
-    return { ...node, machine, container, folders: { hold, data }, start, prepare };
+    // The copy goes straight into the directory that backs a fault-injecting disk, which is many times faster.
+    const copy = (recipe: Recipe): Promise<void> =>
+      copyInitialData(recipe, spec.failingDisks ? join(data, NODE_FOLDER) : data, spec, signal);
+    return { ...node, machine, container, folders: { hold, data }, start, prepare, copyInitialData: copy };
   });
   return { sandboxes, setCuts: (cuts) => network.tables.setCuts(cuts) };
 };
