@@ -247,6 +247,11 @@ export class Load {
     if (failure) throw failure;
   }
 
+  /** Ends the current phase as if its time were up. */
+  stop(): void {
+    this.#phase?.stop();
+  }
+
   /**
    * Gives every worker a new process, session and client, at the node that `nodeOf` returns for the worker's index.
    * Call this only between two phases.

@@ -22,6 +22,7 @@ import type { System } from '../system.ts';
 import type { Time } from '../time.ts';
 import { nameOf } from '../quorum.ts';
 import { ActiveFaults } from './active-faults.ts';
+import { FaultCoverage } from './fault-coverage.ts';
 import type { Trigger, Triggers } from './triggers.ts';
 import { endingOf } from './node-ending.ts';
 import type { NodeMonitor } from './node-monitor.ts';
@@ -65,6 +66,8 @@ const exclusiveWaitMs = 10_000;
  */
 const lateExitMs = 5000;
 const lateExitPollMs = 250;
+/** How long the load goes on after the last fault of {@link Nemesis.finishRound}. */
+const lastQuietMs = 2000;
 
 /** Returns whether a fault keeps its nodes dead or paused until it is healed. */
 const takesDown = ({ leaves }: Fault): boolean => leaves === 'dead' || leaves === 'paused';
@@ -169,6 +172,9 @@ export class Nemesis {
   readonly #stack: InjectedFault[] = [];
   readonly #activeFaults: ActiveFaults;
   readonly #returning: ReturningNodes;
+  readonly #coverage: FaultCoverage;
+  /** True once the planned time is up, so that only {@link finishRound} may inject further faults. */
+  #isScheduleOver = false;
   readonly #counts = { confirmed: 0, unconfirmed: 0, skipped: 0, missed: 0 };
   /** The times at which faults were healed, in nanoseconds. */
   readonly healedAt: number[] = [];
@@ -209,6 +215,7 @@ export class Nemesis {
       request.readiness,
       (node) => this.#injecting > 0 || this.#activeFaults.nodesAffectedBy(['kill', 'pause', 'cut']).has(node),
     );
+    this.#coverage = new FaultCoverage(request.cluster, request.faults);
     this.#lastNumber = request.plan.faults.at(-1)?.number ?? -1;
     const cut = sharedCuts(request.cluster.network).add;
     this.#cut = request.plan.requires.availability === undefined ? cut : betweenNodesOnly(cut);
@@ -299,6 +306,30 @@ export class Nemesis {
   }
 
   /**
+   * Ends the schedule of an application, and then kills each service and disrupts each link that no fault has hit yet.
+   * Rejects if the signal passed to {@link begin} is aborted.
+   */
+  async finishRound(): Promise<void> {
+    const { time, plan } = this.#request;
+    const signal = this.#signal;
+    if ((await this.#coverage.missing()).length === 0) return;
+    this.#isScheduleOver = true;
+    await this.#executions;
+    for (let added; (added = await this.#coverage.next());) {
+      await this.#untilServing(signal);
+      const scheduled = { ...added, number: ++this.#lastNumber, atMs: 0 };
+      const quorum = keepsMajority(plan, scheduled) ? 'never' : 'always';
+      this.#executions = this.#injectAndHeal(
+        { ...scheduled, random: randomOf(plan, scheduled), quorum },
+        signal,
+      );
+      await this.#executions;
+      signal.throwIfAborted();
+    }
+    await time.sleep(lastQuietMs, signal);
+  }
+
+  /**
    * Heals all faults, most recent first, including any fault that is still being injected. Call this method only after
    * the signal passed to {@link begin} has been aborted. Rejects with a {@link NodeError} if a node fails to restart,
    * and with an {@link EnvironmentError} if a fault cannot be healed for any other reason.
@@ -360,12 +391,15 @@ export class Nemesis {
 
   async #execute(scheduled: ScheduledFault, signal: AbortSignal, earlier: Promise<unknown>): Promise<void> {
     const { time, plan } = this.#request;
-    const { atMs, durationMs, exclusive } = scheduled;
+    const { atMs, exclusive } = scheduled;
     try {
       await time.sleep(atMs, signal);
-      if (exclusive && APPLICATION_VARIANTS.includes(scheduled.variant))
-        await this.#untilServing(earlier, signal);
-      else if (exclusive) await Promise.race([earlier, time.sleep(exclusiveWaitMs, signal)]);
+      if (exclusive && APPLICATION_VARIANTS.includes(scheduled.variant)) {
+        // Wait for all earlier faults, however far behind schedule they are.
+        await earlier;
+        if (this.#isScheduleOver) throw new Error('the schedule is over');
+        await this.#untilServing(signal);
+      } else if (exclusive) await Promise.race([earlier, time.sleep(exclusiveWaitMs, signal)]);
     } catch {
       this.#counts.missed++;
       return;
@@ -377,9 +411,14 @@ export class Nemesis {
     const readyBy = quorum === 'never' && exclusive ? time.now() + exclusiveWaitMs * 1e6 : 0;
     while (this.#returning.notReady.length > 0 && time.now() < readyBy && !signal.aborted)
       await time.sleep(retryMs, signal).catch(() => {});
-    const fault = await this.#injectOrRetry(scheduled.aimed ? await this.#aim(due, signal) : due, signal);
+    await this.#injectAndHeal(scheduled.aimed ? await this.#aim(due, signal) : due, signal);
+  }
+
+  async #injectAndHeal(due: DueFault, signal: AbortSignal): Promise<void> {
+    const fault = await this.#injectOrRetry(due, signal);
     if (!fault) return;
-    if (fault.injection.finished !== true) await time.sleep(durationMs, signal).catch(() => {});
+    if (fault.injection.finished !== true)
+      await this.#request.time.sleep(due.durationMs, signal).catch(() => {});
     // If the phase has ended, leave this fault to `healAll`, which heals the faults in the right order.
     if (signal.aborted) return;
     await this.#heal(fault);
@@ -402,13 +441,11 @@ export class Nemesis {
   }
 
   /**
-   * Waits until all previously scheduled faults have ended, however far behind schedule they are, and then until the
-   * application acknowledges a write again. The services may be idle after a fault, for example while the database
+   * Waits until the application acknowledges a write again. The services may be idle after a fault, for example while the database
    * replays its log, and injecting the next fault at that point would reveal nothing.
    */
-  async #untilServing(earlier: Promise<unknown>, signal: AbortSignal): Promise<void> {
+  async #untilServing(signal: AbortSignal): Promise<void> {
     const { time, scenario } = this.#request;
-    await earlier;
     const before = scenario.acknowledgedWrites();
     if (before === this.#stalledAtWrites) return;
     for (const end = time.now() + exclusiveWaitMs * 1e6; time.now() < end; await time.sleep(retryMs, signal))
@@ -566,6 +603,7 @@ export class Nemesis {
       return undefined;
     }
     this.#counts[evidence.outcome === 'confirmed' ? 'confirmed' : 'unconfirmed']++;
+    if (evidence.outcome === 'confirmed') this.#coverage.confirmed(number, fault, injection);
     const active: InjectedFault = {
       injectedAt: this.#request.time.now(),
       fault,
@@ -661,8 +699,8 @@ export class Nemesis {
       nodes: cluster.nodes,
       network: cluster.network,
       serves: (node) => system.serves?.(node) ?? true,
-      cut: this.#cut,
-      shape: this.#shape,
+      cut: (links) => (this.#coverage.touches(scheduled.number, links), this.#cut(links)),
+      shape: (links) => (this.#coverage.touches(scheduled.number, links), this.#shape(links)),
       random,
       turn: this.#turnOf(scheduled),
       isVariantNamed: this.#request.namedVariants?.includes(scheduled.variant),

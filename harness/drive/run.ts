@@ -97,6 +97,8 @@ export class RunDriver {
    */
   readonly #overdue = new Map<string, number>();
   #faultsEndedAt = 0;
+  /** How many times as long as planned the main phase lasted. See {@link Phase.finishesRound}. */
+  #overrun = 1;
   #stage: RunStage = 'main';
   #reportedAt = -Infinity;
 
@@ -304,14 +306,17 @@ export class RunDriver {
         this.#stage = phase.name;
         recorder.annotate('phase', phase.name);
         if (phase.name === 'final') {
-          await this.#final.run(phase, generatorOf(source));
+          // A longer load leaves more to check.
+          const seconds = phase.seconds && phase.seconds * this.#overrun;
+          await this.#final.run({ ...phase, seconds }, generatorOf(source));
           continue;
         }
         mainSource = generatorOf(source);
         const generator = this.#final.followMain(mainSource);
         main = { phase, source: generator };
         const end = AbortSignal.any([signal, this.#allCrashed.signal]);
-        const runLoad = (): Promise<void> => this.#load.run(phase, generator, end);
+        const open = phase.finishesRound ? { ...phase, seconds: undefined } : phase;
+        const runLoad = (): Promise<void> => this.#load.run(open, generator, end);
         await (phase.faultsAllowed ? this.#withFaults(phase, runLoad) : runLoad());
       }
       return undefined;
@@ -331,7 +336,16 @@ export class RunDriver {
       phaseEnd.abort(new Error('the phase has ended'));
     };
     signal.addEventListener('abort', end, { once: true });
-    const timer = phase.seconds === undefined ? undefined : time.after(phase.seconds * 1000, end);
+    const began = time.now();
+    const finishRound = async (): Promise<void> => {
+      await this.#nemesis.finishRound().catch(() => {});
+      if (phaseEnd.signal.aborted) return;
+      this.#overrun = (time.now() - began) / 1e9 / (phase.seconds as number);
+      this.#load.stop();
+      end();
+    };
+    const onTimeUp = phase.finishesRound ? () => void finishRound() : end;
+    const timer = phase.seconds === undefined ? undefined : time.after(phase.seconds * 1000, onTimeUp);
     this.#nemesis.begin(phaseEnd.signal);
     void this.#delayDuringFaults(phaseEnd.signal);
     // Heal the faults without waiting for the last operations to complete, because some of them may be waiting for an

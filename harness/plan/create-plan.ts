@@ -2,7 +2,11 @@ import { UsageError } from '../errors.ts';
 import { APPLICATION_VARIANTS, linkIn } from '../fault.ts';
 import { CLIENTS } from '../runtime.ts';
 import { seeded } from '../random.ts';
-import { areForApplication, scheduleForApplication } from './swarm/schedule-application.ts';
+import {
+  applicationTimeMs,
+  areForApplication,
+  scheduleForApplication,
+} from './swarm/schedule-application.ts';
 import { scheduleOneByOne } from './schedule-one-by-one.ts';
 import type { Phase, Plan, Requirements, ScheduledFault } from '../record/plan.ts';
 import type { PlanRequest } from './request.ts';
@@ -53,12 +57,14 @@ export function createPlan(request: PlanRequest): Plan {
     time: ms = TIME_MS.test,
   } = request;
   const random = seeded(request.seed).fork('plan');
+  const isForApplication = nemesisInterval === undefined && !oneByOne && areForApplication(faults);
+  const finishesRound = isForApplication && onlyFaults === undefined && ms >= applicationTimeMs(nodes);
   const schedule =
     nemesisInterval !== undefined
       ? scheduleInTurn(faults, ms, nemesisInterval, random.fork('strikes'), hasLeader)
       : oneByOne
         ? scheduleOneByOne(faults, ms, random.fork('strikes'), hasLeader, system.electionMs)
-        : areForApplication(faults)
+        : isForApplication
           ? scheduleForApplication(faults, ms, nodes, random.fork('strikes'))
           : scheduleFaults(faults, ms, random.fork('strikes'), hasLeader, system.electionMs);
   requireScheduled(onlyFaults ?? [], schedule);
@@ -84,7 +90,9 @@ export function createPlan(request: PlanRequest): Plan {
     runtime: request.runtime,
     nodes: system.nodeNames?.(nodes) ?? Array.from({ length: nodes }, (_, i) => `n${i + 1}`),
     clients: request.clients ?? defaults.clients,
-    phases: phases(rate, ms, schedule.length > 0, workload.finalWaitMs, request.onlyOperations),
+    phases: phases(rate, ms, schedule.length > 0, workload.finalWaitMs, request.onlyOperations).map((phase) =>
+      finishesRound && phase.name === 'main' ? { ...phase, finishesRound } : phase,
+    ),
     // With `mix`, the seed determines for each fault whether it may take down a majority.
     quorum: request.quorum ?? 'mix',
     outages: request.outages && schedule.length > 0,

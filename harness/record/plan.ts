@@ -79,6 +79,11 @@ export const Phase = record({
   /** The duration of the phase. If it is absent, the phase ends when the workload has no more operations. */
   seconds: v.optional(positive),
   /**
+   * True if the phase goes on after `seconds` until each service of an application has been killed and each of its links
+   * has been disrupted.
+   */
+  finishesRound: v.optional(flag),
+  /**
    * Whether faults are injected during this phase. A phase without faults does not begin until all faults have been
    * healed and all nodes are ready.
    */

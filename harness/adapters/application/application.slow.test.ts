@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { prepare } from '../../plan/prepare.ts';
 import type { TestOptions } from '../../plan/test-options.ts';
+import { recordedFaults } from '../../record/recorded-faults.ts';
 import { verdictBlock } from '../../report/terminal.ts';
 import { runTest } from '../../run/run-test.ts';
 
@@ -83,5 +84,18 @@ test('an invariant that must always hold can end a run early', async () => {
 test('an application that rejects all actions at the end is not reported as failing to recover', async () => {
   const { result } = await simulate({ workload: 'sold-out', nemesis: 'pause:one', nemesisInterval: 1000 });
   expect(result.metrics.faults).toBeGreaterThan(1);
+  expect(result.verdict, result.sentence).toBe('pass');
+});
+
+test('a test of the default length goes on until each service has been killed and each link disrupted', async () => {
+  const nemesis = 'kill:service,lost-reply:link';
+  const prepared = await prepare(TILL, { runtime: 'sim', time: 30_000, rate: 5, seed: 1, nemesis });
+  // If services restart slowly, the time is up before the schedule has reached them. A short schedule has the same effect.
+  const plan = { ...prepared.plan, faults: prepared.plan.faults.slice(0, 1) };
+  const { annotations, result } = await runTest({ ...prepared, plan });
+  const confirmed = recordedFaults(annotations).filter(({ tookEffect }) => tookEffect);
+  expect(new Set(confirmed.map(({ name, nodes }) => `${name} ${nodes.join()}`))).toEqual(
+    new Set(['kill api', 'kill payments', 'lost-reply api,payments']),
+  );
   expect(result.verdict, result.sentence).toBe('pass');
 });
