@@ -11,7 +11,7 @@ export interface Config {
   readonly nightly?: readonly string[];
   /**
    * The violations that the team already knows about. Each entry prevents its violation from failing a nightly run,
-   * until the entry expires or the violation is fixed.
+   * and from ending a swarm on real nodes, until the entry expires or the violation is fixed.
    */
   readonly known?: readonly KnownViolation[];
   /**

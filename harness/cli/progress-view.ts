@@ -111,16 +111,22 @@ function terminalView(): ProgressView {
     shown = '';
     hide();
   };
+  let updatedAt = -Infinity;
   let shownWait: string | undefined;
   hooks.use(
     watchWaits(briefWaitMs, (line) => {
+      // If tests run side by side, the progress of one matters more than the start of another.
+      if (performance.now() - updatedAt < briefWaitMs) return;
       if (line !== undefined) update((shown = shownWait = styleText('dim', `  ${line}`)));
       else if (shown === shownWait) clear();
     }),
   );
   return {
     print,
-    update: (now) => update((shown = progressBlock(now))),
+    update: (now) => {
+      updatedAt = performance.now();
+      update((shown = progressBlock(now)));
+    },
     clear,
     [Symbol.asyncDispose]: async () => {
       hide();

@@ -7,12 +7,14 @@ import { needsNamespaces } from '../plan/select-runtime.ts';
 import { enterNamespace } from '../provision/local/enter-namespace.ts';
 import { annotationsNamed } from '../record/annotations.ts';
 import type { Cluster } from '../runtime.ts';
+import { interrupts } from '../support/interrupt.ts';
 import { parseAddress } from '../support/sockets.ts';
 import { locatedMessage, locationOf } from '../support/source-location.ts';
 import { checkRun } from './check-run.ts';
 import type { ChildFunctions, Failure, ParentFunctions } from './child-protocol.ts';
 import type { Observer } from './run-test.ts';
 import { shrinkRun } from './shrink/shrink-run.ts';
+import { runPart } from './swarm-part.ts';
 import { testSystem } from './test-system.ts';
 import { hasCrashed, ThreadPolicy } from './thread-policy.ts';
 import { tryOne } from './try-one.ts';
@@ -34,6 +36,7 @@ let isTesting = false;
 /** True while an in-memory test has temporary files, which must be removed before the process exits. */
 let hasFiles = false;
 let isEnding = false;
+const discarded = new AbortController();
 
 /** Runs work that may start a cluster, and records that the process must not exit before that cluster is removed. */
 function interruptibly<T>(work: () => Promise<T>): Promise<T> {
@@ -42,7 +45,8 @@ function interruptibly<T>(work: () => Promise<T>): Promise<T> {
 }
 
 const functions: ChildFunctions = {
-  async test({ night, needsMap, selected, waitsForParent, ...test }) {
+  async test({ system, options, waitsForParent, ...more }) {
+    const test = { system, options };
     // The parent should already have started this process in the test's Linux namespaces. If that failed, this call
     // throws an error with the reason.
     if (await needsNamespaces(test)) enterNamespace();
@@ -63,13 +67,26 @@ const functions: ChildFunctions = {
           },
           beforeLoad: waitsForParent ? waitForParent : undefined,
         },
-        { night, needsMap, selected },
+        more,
       ),
     );
     const { folder, plan, result, annotations } = run;
     const isCutShort = annotationsNamed(annotations, 'interrupted').length > 0 && !hasCrashed(run);
     return { folder, plan, result, isCutShort };
   },
+  runPart: (request) =>
+    interruptibly(async () => {
+      using interrupted = interrupts(print);
+      // Ignore errors from these calls, because the parent may have been killed.
+      const tell = (sent: Promise<unknown>): void => void sent.catch(() => {});
+      const observer: Observer = {
+        print: (line) => tell(parent.print(line)),
+        update: (now) => tell(parent.update(now)),
+        onVerdict: (run) => tell(parent.onVerdict(run)),
+      };
+      return await runPart(request, observer, { ...interrupted, discard: discarded.signal });
+    }),
+  discardPart: () => discarded.abort(new Error('the test was discarded')),
   tryTest({ isDistrusted, isHelper, ...test }) {
     if (isDistrusted) threads.distrust();
     const reply = lastTest.then(async () => {

@@ -2,10 +2,11 @@
  * The functions that a process and its {@link Child} can call on each other. Arguments and results are sent as JSON.
  */
 import type { Test } from '../plan/command-line.ts';
-import type { Plan } from '../record/plan.ts';
 import type { NodeState } from '../runtime.ts';
 import type { CheckRequest, Judged } from './check-run.ts';
-import type { EngineOptions } from './run-test.ts';
+import type { RealSwarmOptions } from './real-swarm.ts';
+import type { Observer } from './run-test.ts';
+import type { FinishedPart, PartRequest } from './swarm-part.ts';
 import type { Selected, Trial } from './try-one.ts';
 
 export interface ChildFunctions {
@@ -16,12 +17,15 @@ export interface ChildFunctions {
    */
   test(
     request: Test &
-      Pick<EngineOptions, 'needsMap'> & {
-        readonly night?: Plan['night'];
+      RealSwarmOptions & {
         readonly waitsForParent?: boolean;
         readonly selected?: Selected;
       },
   ): Promise<Judged & { readonly isCutShort: boolean }>;
+  /** Runs {@link runPart} in the child, which calls `print`, `update` and `onVerdict` in the parent. */
+  runPart(request: PartRequest): Promise<FinishedPart>;
+  /** Discards the run of {@link ChildFunctions.runPart}, and any later one. See {@link EngineOptions.interrupts}. */
+  discardPart(): void;
   /** Runs one simulated test in memory. See {@link SearchWorker.tryTest}. */
   tryTest(
     request: Test & { readonly isDistrusted: boolean; readonly isHelper: boolean },
@@ -36,7 +40,7 @@ export interface ChildFunctions {
   end(): void;
 }
 
-export interface ParentFunctions {
+export interface ParentFunctions extends Required<Pick<Observer, 'print' | 'update' | 'onVerdict'>> {
   /** Runs an installer for the child, whose namespaces have no access to the network. See {@link installVersions}. */
   install(version: string, command: readonly string[]): Promise<void>;
   /** Called when the test has created a directory with this name in its `results` directory. */

@@ -3,9 +3,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { TestOptions } from '../plan/test-options.ts';
-import type { Plan } from '../record/plan.ts';
 import { readTrend } from '../report/trend/trend.ts';
-import { runRealSwarm } from './real-swarm.ts';
+import { runRealSwarm, type RealSwarmOptions } from './real-swarm.ts';
 
 /**
  * Runs the given tests as one swarm. The swarm's loop does not depend on the runtime, so we simulate the tests to save
@@ -14,10 +13,10 @@ import { runRealSwarm } from './real-swarm.ts';
 async function swarmOf(
   tests: TestOptions[],
   {
-    night,
     interruptedSeed,
     system = 'raft',
-  }: Pick<Plan, 'night'> & { interruptedSeed?: number; system?: string } = {},
+    ...ofSwarm
+  }: RealSwarmOptions & { interruptedSeed?: number; system?: string } = {},
 ) {
   using results = mkdtempDisposableSync(join(tmpdir(), 'labrys-real-swarm-'));
   const announced: string[] = [];
@@ -29,14 +28,14 @@ async function swarmOf(
     results: results.path,
   } as const;
   const run = await runRealSwarm(
-    system,
+    { system, options: {} },
     tests.map((options, i) => ({ ...common, seed: i + 1, ...options })),
     {
       print() {},
       onStart: ({ seed }) => void (seed === interruptedSeed && process.emit('SIGINT')),
       onVerdict: ({ result }) => void announced.push(result.verdict),
     },
-    { night },
+    ofSwarm,
   );
   const recorded = readdirSync(results.path, { withFileTypes: true }).filter((one) => one.isDirectory());
   return { run, announced, recorded: recorded.length, trend: readTrend(results.path) };
@@ -55,6 +54,23 @@ test('a swarm that passes has the totals of all its tests, even if the last one 
 test('a swarm stops at its first violation', async () => {
   const { run, announced, recorded } = await swarmOf([TOO_SHORT, BROKEN, {}]);
   expect([run.result.verdict, announced, recorded]).toEqual(['violation', ['violation'], 2]);
+});
+
+test('a swarm goes on after a known violation, and reports it only if it finds no other', async () => {
+  const known = ['raft/register'];
+  const tests = [BROKEN, {}, { ...BROKEN, workload: 'list-append' }, {}];
+  const other = await swarmOf(tests, { known });
+  expect([other.run.plan.seed, other.announced, other.recorded]).toEqual([3, ['violation'], 3]);
+  const { run, announced, recorded } = await swarmOf(tests.slice(0, 2), { known });
+  expect([run.result.verdict, announced, recorded]).toEqual(['violation', [], 2]);
+});
+
+test('in a nightly run, a swarm goes on after a violation, and announces each distinct one once', async () => {
+  const same = { ...BROKEN, seed: 1 };
+  const tests = [same, same, {}, { ...BROKEN, workload: 'list-append' }];
+  const { run, announced, trend } = await swarmOf(tests, { night, keepsGoing: true });
+  expect([run.plan.seed, announced]).toEqual([1, ['violation', 'violation']]);
+  expect(trend.map(({ derivedSeed }) => derivedSeed)).toEqual([1, 1, 4]);
 });
 
 test('in a nightly run, a swarm that passes leaves one directory and one line with its totals', async () => {

@@ -1,94 +1,191 @@
-/** Runs the tests of a swarm on real nodes, one after the other. */
+/** Runs the tests of a swarm on real nodes, side by side as far as the machine has room. */
 import { rmSync } from 'node:fs';
-import type { Test } from '../plan/command-line.ts';
-import { recordedOf } from '../plan/swarm/outcome.ts';
+import { readHistory } from '../judge/read-history.ts';
+import { reproduceCommand, type Test } from '../plan/command-line.ts';
 import { prepare } from '../plan/prepare.ts';
+import { recordedOf } from '../plan/swarm/outcome.ts';
 import type { TestOptions } from '../plan/test-options.ts';
+import { registerRun } from '../provision/run-registry.ts';
 import { replacePlan } from '../record/plan-file.ts';
 import type { Plan } from '../record/plan.ts';
-import { checkRun, workloadOf } from './check-run.ts';
+import { covers, signaturesOf } from '../report/trend/signature.ts';
+import { interrupts, type Interrupts } from '../support/interrupt.ts';
+import { displayPath } from '../support/source-location.ts';
+import { checkRun, workloadOf, type Judged } from './check-run.ts';
 import { ResultFiles } from './folder-store.ts';
-import { recordTest, type RecordedRun } from './record-test.ts';
-import type { Observer, EngineOptions } from './run-test.ts';
-import { figuresOf, NO_TESTS, whyNoVerdict, withTest } from './swarm-totals.ts';
-import { outcomeOf } from './thread-policy.ts';
+import { Lanes } from './lanes.ts';
+import type { Observer, EngineOptions, Run } from './run-test.ts';
+import { hasLightLoad, runsOnThisMachine } from './side-by-side.ts';
+import type { FinishedPart } from './swarm-part.ts';
+import { NO_TESTS, whyNoVerdict, withTest } from './swarm-totals.ts';
 
 /** If this many tests in a row cannot run, the others would probably fail in the same way. */
 const MOST_FAILURES = 3;
+/** One in this many tests starts its nodes without their initial data, because first starts have bugs too. */
+const FROM_NOTHING = 6;
+
+export interface RealSwarmOptions extends Pick<Plan, 'night'>, Pick<EngineOptions, 'needsMap'> {
+  /** The number of CPU cores that a swarm may use. With the default of 1, it runs one test at a time. */
+  readonly processors?: number;
+  /**
+   * The signatures of the violations that are already known, or prefixes of them. Such a violation ends neither a test
+   * nor a swarm on real nodes.
+   */
+  readonly known?: readonly string[];
+  /** Whether a swarm on real nodes also goes on after a violation that is not known. */
+  readonly keepsGoing?: boolean;
+}
+
+/** The run that represents a test or a swarm. */
+export type Concluded = Judged & Pick<Run, 'annotations' | 'interrupted'>;
 
 /**
- * Records each test in its own directory, and returns the run that represents the swarm (see {@link recordedOf}). Every
- * test is saved to disk, because a run on real nodes cannot be reproduced exactly.
+ * Records each test in its own directory, and returns the run that represents the swarm. That is the first run with a
+ * violation that is not known, or else the one that {@link recordedOf} chooses. Every test is saved to disk, because a
+ * run on real nodes cannot be reproduced exactly.
  *
- * The swarm stops at the first violation, when it is interrupted, or when several tests in a row could not run. The observer
- * is notified only of violations, because any other verdict applies to a single test and not to the whole swarm.
+ * The swarm stops at the first violation that is not known, when it is interrupted, or when several tests in a row could
+ * not run. The observer is notified only of such violations, because any other verdict applies to a single test and not
+ * to the whole swarm.
  *
- * In a nightly run, the swarm counts as one test. Only the run that represents it is added to the trend file, and the
- * directories of the other runs are removed, unless they saw bad news.
+ * In a nightly run, the swarm counts as one test. Only its violations, or else the run that represents it, are added to
+ * the trend file. The directories of the other runs are removed, unless they saw bad news.
  */
 export async function runRealSwarm(
-  system: Test['system'],
+  swarm: Test,
   tests: readonly TestOptions[],
   observer: Observer,
-  { night, needsMap }: Pick<Plan, 'night'> & Pick<EngineOptions, 'needsMap'>,
-): Promise<RecordedRun> {
+  options: RealSwarmOptions,
+): Promise<Concluded> {
   const { print } = observer;
-  const onVerdict: Observer['onVerdict'] = (known) =>
-    void (known.result.verdict === 'violation' && observer.onVerdict?.(known));
+  const { night } = options;
   const began = performance.now();
-  let totals = NO_TESTS;
-  const outcomes: ReturnType<typeof outcomeOf>[] = [];
-  // Histories are large, so keep only the runs that could still be chosen to represent the swarm.
-  const runs = new Map<unknown, RecordedRun>();
-  const discard = (outcome: (typeof outcomes)[number]): void => {
-    const folder = runs.get(outcome)?.folder;
-    runs.delete(outcome);
-    if (night && folder !== undefined && !outcome.hasBadNews)
-      rmSync(folder, { recursive: true, force: true });
-  };
-  const conclude = (run: RecordedRun): RecordedRun => {
-    for (const outcome of outcomes) if (runs.get(outcome)?.folder !== run.folder) discard(outcome);
-    // In a nightly run, add the swarm's verdict to the trend file. Skip a violation, because it was added as soon as it
-    // was found.
-    if (night && run.result.verdict !== 'violation')
-      new ResultFiles(run.folder, print).keep(
-        { ...run.plan, night },
-        run.result,
-        (performance.now() - began) / 1000,
-      );
-    return run;
-  };
-  for (const [i, options] of tests.entries()) {
-    const prepared = await prepare(system, options);
-    const test = { ...prepared, plan: { ...prepared.plan, night: night && { ...night, isPart: true } } };
-    const run = await recordTest(test, options, { ...observer, onVerdict }, { needsMap });
-    const { verdict } = run.result;
-    if (verdict === 'violation') return conclude(run);
-    const outcome = outcomeOf(run);
-    if (run.interrupted) {
-      // The swarm was interrupted. If one of its finished tests saw bad news, report that test. Never
-      // report a test that passed, because the swarm as a whole did not finish.
-      const failures = outcomes.filter((one) => one.hasBadNews);
-      outcomes.push(outcome);
-      runs.set(outcome, run);
-      const chosen = runs.get(failures.length > 0 ? recordedOf(failures) : outcome) as RecordedRun;
-      return conclude({ ...chosen, interrupted: true });
-    }
-    for (const earlier of outcomes) if (earlier.verdict === verdict && !earlier.hasBadNews) discard(earlier);
-    outcomes.push(outcome);
-    runs.set(outcome, run);
-    totals = withTest(totals, figuresOf(run, prepared.faultKinds ?? []));
-    const which = `test ${i + 1} of ${tests.length}`;
-    print(
-      verdict === 'pass' ? `no violation in ${which}` : `no verdict in ${which}: ${whyNoVerdict(run.result)}`,
-    );
-    const latest = outcomes.slice(-MOST_FAILURES).filter((one) => one.verdict === 'could-not-run');
-    if (latest.length === MOST_FAILURES) break;
+  using interrupted = interrupts(print);
+  const finished = new FinishedTests(swarm, tests.length, observer, options);
+  await runTests(swarm, tests, observer, options, { finished, interrupted });
+  const chosen = finished.representative;
+  let run: Judged = chosen;
+  finished.removeAllBut(chosen);
+  if (chosen.verdict === 'pass') {
+    // Store the swarm's totals in the plan, so that `labrys check` gives the same result later.
+    replacePlan(run.folder, { ...run.plan, swarm: finished.totals });
+    run = await checkRun({ folder: run.folder, workload: workloadOf(run.plan) }, { print });
   }
-  const run = runs.get(recordedOf(outcomes)) as RecordedRun;
-  if (run.result.verdict !== 'pass') return conclude(run);
-  // Store the swarm's totals in the plan, so that `labrys check` gives the same result later.
-  replacePlan(run.folder, { ...run.plan, swarm: totals });
-  const checked = await checkRun({ folder: run.folder, workload: workloadOf(run.plan) }, { print });
-  return conclude({ ...run, ...checked });
+  // In a nightly run, add the swarm's verdict to the trend file. Skip a violation, because it was added as soon as it
+  // was found.
+  if (night && chosen.verdict !== 'violation')
+    new ResultFiles(run.folder, print).keep(
+      { ...run.plan, night },
+      run.result,
+      (performance.now() - began) / 1000,
+    );
+  const { folder, plan, result } = run;
+  const { annotations } = readHistory(folder);
+  return { folder, plan, result, annotations, interrupted: finished.isInterrupted };
+}
+
+/** Starts each test as soon as there is room for it, and resolves when all that were started have ended. */
+async function runTests(
+  { system }: Test,
+  tests: readonly TestOptions[],
+  observer: Observer,
+  { night, needsMap, processors = 1 }: RealSwarmOptions,
+  { finished, interrupted }: { readonly finished: FinishedTests; readonly interrupted: Interrupts },
+): Promise<void> {
+  await using copies = await registerRun({ run: 'labrys-swarm', folders: [] });
+  const { command, known, ended } = finished;
+  const onVerdict: Observer['onVerdict'] = (run) => finished.onVerdict(run);
+  await using lanes = new Lanes(processors, { ...observer, onVerdict }, { ...interrupted, discard: ended });
+  for (const [number, options] of tests.entries()) {
+    const plan = processors > 1 ? (await prepare(system, options)).plan : undefined;
+    const place = plan && runsOnThisMachine(plan) ? { isLight: hasLightLoad(plan) } : undefined;
+    await lanes.untilRoom(place);
+    // If the swarm was interrupted between two tests, one more begins and ends at once, in order to record that.
+    if (finished.isStuck || finished.isInterrupted || ended.aborted) break;
+    const initialCopies = number % FROM_NOTHING === FROM_NOTHING - 1 ? undefined : copies.folder;
+    const request = { system, options, night, needsMap, initialCopies, command, known: [...known] };
+    lanes.start(request, place, (part) => finished.add(number, part));
+  }
+  await lanes.untilRoom(undefined);
+}
+
+/** Collects the results of a swarm's tests, in the order in which they end. */
+class FinishedTests {
+  readonly command: string;
+  /** The signatures that were known before, and those that the swarm has found. */
+  readonly known: string[];
+  totals = NO_TESTS;
+  readonly #count: number;
+  readonly #observer: Observer;
+  readonly #options: RealSwarmOptions;
+  readonly #ended = new AbortController();
+  readonly #parts: FinishedPart[] = [];
+  /** The names of the runs that were the first to show a violation. */
+  readonly #news: string[] = [];
+
+  constructor(swarm: Test, count: number, observer: Observer, options: RealSwarmOptions) {
+    this.command = options.night?.test ?? reproduceCommand(swarm);
+    this.known = [...(options.known ?? [])];
+    this.#count = count;
+    this.#observer = observer;
+    this.#options = options;
+  }
+
+  /** A signal that is aborted when a violation ends the swarm. */
+  get ended(): AbortSignal {
+    return this.#ended.signal;
+  }
+
+  get isStuck(): boolean {
+    const latest = this.#parts.slice(-MOST_FAILURES);
+    return latest.filter(({ verdict }) => verdict === 'could-not-run').length === MOST_FAILURES;
+  }
+
+  get isInterrupted(): boolean {
+    return this.#parts.some(({ interrupted }) => interrupted);
+  }
+
+  onVerdict(run: Pick<Run, 'plan' | 'result'>): void {
+    const signatures = signaturesOf(run.plan, run.result, this.command);
+    const isKnown = (found: string): boolean => this.known.some((signature) => covers({ signature }, found));
+    const isNew = signatures.length === 0 || !signatures.every(isKnown);
+    if (run.result.verdict !== 'violation' || !isNew || this.ended.aborted) return;
+    this.known.push(...signatures);
+    this.#news.push(run.plan.run);
+    this.#observer.onVerdict?.(run);
+    if (!this.#options.keepsGoing) this.#ended.abort(new Error('another test has found a violation'));
+  }
+
+  add(number: number, part: FinishedPart): void {
+    const { verdict, result, folder, plan } = part;
+    for (const earlier of this.#parts) if (earlier.verdict === verdict) this.#removeIfUnneeded(earlier);
+    this.#parts.push(part);
+    if (part.interrupted || this.ended.aborted) return;
+    this.totals = withTest(this.totals, part.figures);
+    const which = `test ${number + 1} of ${this.#count}`;
+    if (verdict === 'pass') this.#observer.print(`no violation in ${which}`);
+    else if (verdict !== 'violation') this.#observer.print(`no verdict in ${which}: ${whyNoVerdict(result)}`);
+    else
+      this.#observer.print(
+        `${this.#news.includes(plan.run) ? 'a' : 'a known'} violation in ${which}: ${displayPath(folder)}`,
+      );
+  }
+
+  get representative(): FinishedPart {
+    const parts = this.#parts;
+    const news = parts.find(({ plan }) => plan.run === this.#news[0]);
+    if (news || !this.isInterrupted) return news ?? recordedOf(parts);
+    // Never report a test that passed, because the swarm as a whole did not finish.
+    const bad = parts.filter((one) => one.verdict === 'violation' || (one.hasBadNews && !one.interrupted));
+    return bad.length > 0 ? recordedOf(bad) : (parts.find(({ interrupted }) => interrupted) as FinishedPart);
+  }
+
+  removeAllBut(chosen: FinishedPart): void {
+    for (const part of this.#parts) if (part !== chosen) this.#removeIfUnneeded(part);
+  }
+
+  #removeIfUnneeded({ folder, verdict, hasBadNews }: FinishedPart): void {
+    if (this.#options.night && verdict !== 'violation' && !hasBadNews)
+      rmSync(folder, { recursive: true, force: true });
+  }
 }

@@ -24,12 +24,12 @@ export async function recordTest(
   prepared: PreparedTest,
   { results = 'results', keepData }: TestOptions,
   observer: Observer,
-  more: Pick<EngineOptions, 'began' | 'needsMap' | 'environment'> = {},
+  more: Pick<EngineOptions, 'began' | 'needsMap' | 'environment' | 'interrupts'> = {},
 ): Promise<RecordedRun> {
   const { print } = observer;
   // The signal handlers are installed only now, because the first Ctrl-C must kill the process if a user's file hangs
   // while loading.
-  using interrupted = interrupts(print);
+  using own = more.interrupts ? undefined : interrupts(print);
   const onStart = (plan: Plan): void => {
     observer.onStart?.(plan);
     const { run, nodes, runtime, faults, seed, reproduce } = plan;
@@ -41,7 +41,7 @@ export async function recordTest(
     if (warning !== undefined) print(`warning: ${warning}`);
     print(`to repeat it: ${localCommand(reproduce)}`);
   };
-  const options = { results, keepData, ...more, observer: { ...observer, onStart }, interrupts: interrupted };
+  const options = { results, keepData, interrupts: own, ...more, observer: { ...observer, onStart } };
   return (await runTest(prepared, options)) as RecordedRun;
 }
 

@@ -1,4 +1,5 @@
 /** The engine, which takes every test from its plan to its verdict. */
+import { rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { History } from 'knossos-js';
 import type { Progress } from '../drive/request.ts';
@@ -55,7 +56,11 @@ export interface EngineOptions extends Pick<TestOptions, 'keepData'> {
    */
   readonly environment?: RuntimeEnvironment | undefined;
   readonly observer?: Observer;
-  readonly interrupts?: Pick<Interrupts, 'stop' | 'abandon'>;
+  /**
+   * The signals that interrupt the run. If `discard` is aborted before the history is complete, the cluster and the run's
+   * directory are removed without a check, and the run rejects with the signal's reason.
+   */
+  readonly interrupts?: Pick<Interrupts, 'stop' | 'abandon'> & { readonly discard?: AbortSignal };
   /**
    * Controls whether to compute the consistency map, which shows which other models the history satisfies. See
    * {@link JudgeOptions.needsMap}.
@@ -107,9 +112,11 @@ export async function runTest(test: PreparedTest, options: EngineOptions = {}): 
     keepData = 'violation',
     began = performance.now(),
   } = options;
-  const { interrupts = { stop: new AbortController().signal, abandon: new AbortController().signal } } =
-    options;
+  const never = new AbortController().signal;
+  const { stop = never, abandon = never, discard } = options.interrupts ?? {};
+  const interrupts = { stop: discard ? AbortSignal.any([stop, discard]) : stop, abandon };
   const { print } = observer;
+  using discarded = new DisposableStack();
   await using store =
     results === undefined
       ? await memoryStore(prepared, options.logFolder)
@@ -127,6 +134,10 @@ export async function runTest(test: PreparedTest, options: EngineOptions = {}): 
     ? await (await import('./vm/record-in-guest.ts')).recordInGuest(run, keepData === 'always')
     : await recordHistory(run);
 
+  if (discard?.aborted) {
+    discarded.defer(() => folder && rmSync(folder, { recursive: true, force: true }));
+    throw discard.reason;
+  }
   const stopped = teardown.killNodes();
   const { plan } = store;
   const source = store.history();
@@ -163,6 +174,6 @@ export async function runTest(test: PreparedTest, options: EngineOptions = {}): 
     events,
     elements: environment.elements?.() ?? 0,
     failure,
-    interrupted: interrupts.stop.aborted,
+    interrupted: stop.aborted,
   };
 }

@@ -1,27 +1,26 @@
 /** Implements `labrys test`, either in the command's own process or in a child process. */
 import { EnvironmentError } from '../errors.ts';
-import type { Test } from '../plan/command-line.ts';
+import { reproduceCommand, type Test } from '../plan/command-line.ts';
+import { isSwarm } from '../plan/parse.ts';
 import { divideRealSwarm, divideSwarm } from '../plan/swarm/divide.ts';
 import { recordedOf } from '../plan/swarm/outcome.ts';
-import type { Plan } from '../record/plan.ts';
 import { prepare, type PreparedTest } from '../plan/prepare.ts';
 import { seedOf, type TestOptions } from '../plan/test-options.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
 import { localCommand } from '../support/hints.ts';
-import { runRealSwarm } from './real-swarm.ts';
-import { recordConfirmed, recordTest, type RecordedRun } from './record-test.ts';
-import type { Observer, EngineOptions } from './run-test.ts';
+import { runRealSwarm, type Concluded, type RealSwarmOptions } from './real-swarm.ts';
+import { recordConfirmed, recordTest } from './record-test.ts';
+import type { Observer } from './run-test.ts';
 import { Scheduler } from './scheduler.ts';
 import { searchSwarm, type SearchOptions } from './search.ts';
 import type { Print } from './store.ts';
+import { stoppingEarly } from './swarm-part.ts';
 import { NO_TESTS, whyNoVerdict, withTest } from './swarm-totals.ts';
 import { ThreadPolicy, withReusedThreads, type TrialRun } from './thread-policy.ts';
 import type { Selected } from './try-one.ts';
 import { waitingFor } from '../support/waiting.ts';
 
-export interface TestSystemOptions extends Pick<Plan, 'night'>, Pick<EngineOptions, 'needsMap'> {
-  /** The number of CPU cores that a simulated swarm may use. The default is 1. */
-  readonly processors?: number;
+export interface TestSystemOptions extends RealSwarmOptions {
   /** The test to record. Set this if the caller has already run the swarm's tests in memory and picked one. */
   readonly selected?: Selected;
   /** How long a swarm on real nodes generates load if it has no `time`, in milliseconds. By default, it runs a single test. */
@@ -36,8 +35,9 @@ export interface TestSystemOptions extends Pick<Plan, 'night'>, Pick<EngineOptio
 export async function testSystem(
   test: Test,
   observer: Observer,
-  { night, needsMap, processors = 1, selected: given, realSwarmMs }: TestSystemOptions = {},
-): Promise<RecordedRun> {
+  { selected: given, realSwarmMs, ...ofSwarm }: TestSystemOptions = {},
+): Promise<Concluded> {
+  const { night, needsMap, processors = 1, known = [] } = ofSwarm;
   const began = performance.now();
   const { system, options } = test;
   const seeded = { system, options: { ...options, seed: seedOf(options) } };
@@ -70,8 +70,10 @@ export async function testSystem(
   // link in turn.
   if (!prepared.runtime.traits.hasVirtualTime && !prepared.workload.hasProperties) {
     const tests = divideRealSwarm({ ...seeded.options, time: options.time ?? realSwarmMs });
-    if (tests.length > 1) return await runRealSwarm(system, tests, observer, { night, needsMap });
+    if (tests.length > 1) return await runRealSwarm(test, tests, observer, ofSwarm);
   }
+  if (night || isSwarm(options.nemesis))
+    prepared = stoppingEarly(prepared, night?.test ?? reproduceCommand(test), known);
   if (selected.verdict === 'violation' && threads.reusesThreads(prepared)) {
     const confirmed = await recordConfirmed(prepared, selected.violation, options, observer, {
       began,
@@ -94,8 +96,8 @@ export async function testSystem(
       : isFailure(selected.verdict)
         ? isFailure(verdict)
         : !selected.hasBadNews || verdict !== 'pass';
-  const onVerdict: Observer['onVerdict'] = (known) =>
-    void (isRepeated(known.result) && observer.onVerdict?.(known));
+  const onVerdict: Observer['onVerdict'] = (judged) =>
+    void (isRepeated(judged.result) && observer.onVerdict?.(judged));
   const run = await recordTest(
     prepared,
     options,

@@ -195,7 +195,7 @@ function after(known: Knowledge, { outcome }: Attempt, decision: Decision, hasRe
 }
 
 /** Returns whether a node crashed even though the plan does not allow crashes. */
-export const hasCrashed = ({ plan, annotations }: Run): boolean =>
+export const hasCrashed = ({ plan, annotations }: Pick<Run, 'plan' | 'annotations'>): boolean =>
   !plan.requires.allowCrashes && annotations.some(({ name }) => name === 'crash');
 
 /**

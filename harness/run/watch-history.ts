@@ -7,8 +7,10 @@ import { modelsOf } from '../record/plan-models.ts';
 import type { Recorder } from '../record/recorder.ts';
 import type { Store } from './store.ts';
 
-/** The time between two checks of the history, in milliseconds. */
+/** The least time between two checks of the history, in milliseconds. */
 const WATCH_MS = 2000;
+/** The pause after a check is at least this many times as long as the check, so that checks do not starve the nodes. */
+const PAUSE_FACTOR = 4;
 /** The interval at which a simulation's CPU time is polled. */
 const POLL_MS = 250;
 /**
@@ -55,10 +57,15 @@ export function watchHistory(
   const excerpts = hasExcerpts ? new Excerpts(limits) : undefined;
   const check = (signal: AbortSignal): Promise<string | undefined> =>
     violationSoFar(prepared, excerpts?.next() ?? store.history(), signal);
+  const { time } = environment;
+  let lastCheckMs = 0;
   const nextCheck = async (signal: AbortSignal): Promise<string | undefined> => {
     if (isBesideSimulation) return await afterProcessorTime(WATCH_MS, signal).then(() => check(signal));
-    await environment.time.sleep(WATCH_MS, signal);
-    return await environment.outside(() => check(signal));
+    await time.sleep(Math.max(WATCH_MS, PAUSE_FACTOR * lastCheckMs), signal);
+    const began = time.now();
+    const sentence = await environment.outside(() => check(signal));
+    lastCheckMs = (time.now() - began) / 1e6;
+    return sentence;
   };
   return {
     recorder: excerpts?.observe(recorder, environment.time) ?? recorder,

@@ -1,6 +1,9 @@
+import { acceptedSignatures } from '../../nightly/campaign/known-violations.ts';
 import type { Test } from '../../plan/command-line.ts';
 import { withRuntimeOf } from '../../plan/compose/compose-file.ts';
 import { installVersions, runInstaller } from '../../plan/install-version.ts';
+import { readConfig } from '../../plan/load-config.ts';
+import { isSwarm } from '../../plan/parse.ts';
 import { needsNamespaces } from '../../plan/select-runtime.ts';
 import { parseOptions, TIME_MS } from '../../plan/test-options.ts';
 import { enterNamespace } from '../../provision/local/enter-namespace.ts';
@@ -18,26 +21,28 @@ export async function test(system: string, { json, quiet = false, ...given }: Te
   const options = withRuntimeOf(system, parseOptions(given));
   await using view = await openProgressView({ quiet });
   await prepareProcess({ system, options }, view);
+  const isRealSwarm = isSwarm(options.nemesis) && options.runtime !== 'sim';
+  const known = isRealSwarm ? acceptedSignatures((await readConfig(options.config)).known) : [];
   const printer = new RunPrinter({ json });
-  const onVerdict: Observer['onVerdict'] = (known) => {
+  const onVerdict: Observer['onVerdict'] = (judged) => {
     view.clear();
-    printer.verdict(known);
+    printer.verdict(judged);
   };
   const run = await testSystem(
     { system, options },
     {
       ...view,
       onVerdict,
-      onUnconfirmed: (known) => {
+      onUnconfirmed: (judged) => {
         view.clear();
-        printer.unconfirmed(known);
+        printer.unconfirmed(judged);
       },
       onWithdrawn: () => {
         view.clear();
         printer.withdraw();
       },
     },
-    { processors: usableProcessors(), realSwarmMs: TIME_MS.realSwarm },
+    { processors: usableProcessors(), realSwarmMs: TIME_MS.realSwarm, known },
   );
   await printer.finish(run);
   const exitCode = exitCodes[run.result.verdict];

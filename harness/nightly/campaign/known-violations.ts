@@ -29,12 +29,23 @@ export interface KnownStatus {
 const isOver = (day: string, night: string): boolean => night.slice(0, 10) > day;
 
 /**
+ * Returns the signatures of the known violations that have not expired.
+ *
+ * @param night The name of a nightly run, or any other text that begins with a date. The default is the current date.
+ */
+export const acceptedSignatures = (
+  known: readonly KnownViolation[] = [],
+  night = new Date().toISOString(),
+): readonly string[] => known.flatMap(({ signature, until }) => (isOver(until, night) ? [] : signature));
+
+/**
  * Returns whether every violation of a run is on the list of known violations. Entries that have expired do not count.
  */
 export function isKnown({ signatures = [] }: TrendLine, { known, night }: NightPlan): boolean {
-  const valid = known.filter(({ until }) => !isOver(until, night));
+  const accepted = acceptedSignatures(known, night);
   return (
-    signatures.length > 0 && signatures.every((found) => valid.some((violation) => covers(violation, found)))
+    signatures.length > 0 &&
+    signatures.every((found) => accepted.some((signature) => covers({ signature }, found)))
   );
 }
 

@@ -40,6 +40,16 @@ export class EarlierViolations {
     );
   }
 
+  /** Returns the signatures of a test's violations, both earlier ones and those of this nightly run. */
+  signaturesOf(test: string): readonly string[] {
+    return [
+      ...this.#states.flatMap(({ signature, open }) =>
+        open.some(({ last }) => last.test === test) ? signature : [],
+      ),
+      ...this.#tonight.flatMap((line) => (line.test === test && line.signatures) || []),
+    ];
+  }
+
   /** Returns how many times this nightly run has run a test with the given seed. */
   runsOf(test: string, seed: number): number {
     return this.#tonight.filter((line) => line.test === test && line.seed === seed).length;

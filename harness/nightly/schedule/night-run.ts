@@ -7,7 +7,7 @@ import { seeded } from '../../random.ts';
 import { plural, systemName } from '../../report/format.ts';
 import { describeSearch, shortName } from '../reports/sentences.ts';
 import { EarlierViolations } from './earlier-violations.ts';
-import { isKnown } from '../campaign/known-violations.ts';
+import { acceptedSignatures, isKnown } from '../campaign/known-violations.ts';
 import type { Campaign } from '../campaign/campaign.ts';
 import { regressionOf } from '../../report/trend/regression.ts';
 import { signaturesOf } from '../../report/trend/signature.ts';
@@ -19,6 +19,7 @@ import { recordedOf } from '../../plan/swarm/outcome.ts';
 import { isSwarm } from '../../plan/parse.ts';
 import type { TestOptions } from '../../plan/test-options.ts';
 import type { Scheduler } from '../../run/scheduler.ts';
+import { HEAVY_PROCESSORS } from '../../run/side-by-side.ts';
 import { selectTest } from '../../run/test-system.ts';
 import type { Selected } from '../../run/try-one.ts';
 import { ThreadPolicy } from '../../run/thread-policy.ts';
@@ -46,8 +47,6 @@ const REPLAYS = 3;
  * nightly runs continue where it left off.
  */
 const CONFIRMATION_MS = 5 * 60_000;
-/** The number of CPU cores that a test with real nodes needs. */
-const PROCESSORS = 4;
 /**
  * The length of a time slice, that is, how long a simulated test may keep trying seeds before another test is
  * scheduled.
@@ -447,7 +446,32 @@ export class NightRun {
 
   async #runJob(job: Job): Promise<TrendLine | undefined> {
     const line = await this.#record(job);
-    return line && this.#followUp(job, line);
+    if (line === undefined) return undefined;
+    const others = this.#otherViolations(line);
+    const followed = await this.#followUp(job, line);
+    for (const other of others) await this.#followUp(job, other);
+    return followed;
+  }
+
+  /**
+   * A swarm on real nodes goes on after a violation, so it may have more runs with violations than the one that
+   * represents it. Registers those runs, and returns the ones that are the first of this nightly run with a signature.
+   */
+  #otherViolations({ night, test, seed, verdict }: TrendLine): readonly TrendLine[] {
+    if (verdict !== 'violation') return [];
+    const isOther = (line: TrendLine): boolean =>
+      line.night === night &&
+      line.test === test &&
+      line.seed === seed &&
+      line.verdict === verdict &&
+      !this.#runs.has(line.run);
+    const news: TrendLine[] = [];
+    for (const line of this.#request.record.read().filter(isOther)) {
+      if (line.signatures?.some((signature) => this.#earlier.isAbsent(signature))) news.push(line);
+      this.#runs.add(line.run);
+      this.#earlier.add(line);
+    }
+    return news;
   }
 
   /** Runs a test and records its result. Any failure affects only this test. */
@@ -518,7 +542,7 @@ export class NightRun {
    */
   async #lineOf(job: Job): Promise<TrendLine | undefined> {
     const { test, seed } = job;
-    const { record, interrupted, seconds, budget } = this.#request;
+    const { record, interrupted, seconds, budget, scheduler, stopOnViolation } = this.#request;
     const { results, plan } = record;
     if (test.problem !== undefined) return this.#withoutRun({ test, seed }, test.problem);
     // If the simulation passed in memory, start the recorded rerun only if it can finish within the budget. If the
@@ -545,6 +569,11 @@ export class NightRun {
         results,
         night: { name: plan.night, test: test.test, seed },
         selected,
+        processors: isSimulated(test) ? 1 : Math.min(scheduler.processors, sizeOf(test)),
+        // A test runs to its end while it has a violation that is not fixed. If it stopped at the first violation, a
+        // later one would appear to be fixed.
+        known: [...acceptedSignatures(plan.known, plan.night), ...this.#earlier.signaturesOf(test.test)],
+        keepsGoing: !stopOnViolation,
         onViolation: () => void this.#reports.write(),
       });
       if (ended.run !== undefined) this.#runs.add(ended.run);
@@ -741,7 +770,7 @@ const isExact = ({ options }: NightTest): boolean => options.runtime === 'sim' |
 
 /** Returns the number of CPU cores that a test occupies. */
 const sizeOf = ({ options }: NightTest): number =>
-  ({ sim: 1, vm: 1, ssh: Infinity, kubernetes: Infinity, local: PROCESSORS, docker: PROCESSORS })[
+  ({ sim: 1, vm: 1, ssh: Infinity, kubernetes: Infinity, local: HEAVY_PROCESSORS, docker: HEAVY_PROCESSORS })[
     options.runtime ?? 'local'
   ];
 

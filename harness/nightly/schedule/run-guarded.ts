@@ -9,6 +9,7 @@ import { VIOLATION_ENTRY } from '../../record/run-log.ts';
 import { workloadOf } from '../../run/check-run.ts';
 import { Child, type ChildOptions } from '../../run/child.ts';
 import { removeLeftovers } from '../../run/clean.ts';
+import type { RealSwarmOptions } from '../../run/real-swarm.ts';
 import type { Selected } from '../../run/try-one.ts';
 import { renderRun } from '../../report/report.ts';
 import { readVerdict } from '../../report/run-files.ts';
@@ -16,7 +17,7 @@ import { isPartialResult } from '../../report/trend/trend.ts';
 import type { Interrupts } from '../../support/interrupt.ts';
 import { removeMessagesIfFull } from '../../record/full-disk.ts';
 
-export interface TestRequest extends Test {
+export interface TestRequest extends Test, Pick<RealSwarmOptions, 'processors' | 'known' | 'keepsGoing'> {
   readonly results: string;
   /** The nightly run that this run is part of. */
   readonly night?: Plan['night'];
@@ -57,6 +58,7 @@ export async function runGuarded({
   selected,
   onViolation,
   interrupts,
+  ...ofSwarm
 }: TestRequest): Promise<Ended> {
   let run: string | undefined;
   try {
@@ -71,6 +73,7 @@ export async function runGuarded({
       options: { ...options, results },
       night,
       selected,
+      ...ofSwarm,
     });
     if (result.unconfirmed === undefined)
       return { ...result, isCutShort: isCutShort && result.verdict !== 'violation' };

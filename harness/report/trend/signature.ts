@@ -10,18 +10,14 @@ import { nameOfSystem, systemName } from '../format.ts';
  * check, such as `etcd reads=serializable/register/linearizable/stale read`. It does not depend on the seed, so the
  * same violation has the same signature every night. A violation that occurs without any faults gets a different
  * signature, because it is more serious.
+ *
+ * @param command The command line from which the system's options are taken. The default is the test's command in the
+ * nightly configuration, if there is one. The command that reproduces the run may include randomly chosen options, and
+ * the signature must not depend on the seed.
  */
-export function signaturesOf(plan: Plan, { checks, verdict }: Result): readonly string[] {
+export function signaturesOf(plan: Plan, { checks, verdict }: Result, command?: string): readonly string[] {
   if (verdict !== 'violation') return [];
-  // Take the options from the test's command in the nightly configuration, if there is one. The command that reproduces
-  // the run may include randomly chosen options, and the signature must not depend on the seed.
-  const options = argumentsOf(plan.night?.test ?? plan.reproduce).flatMap((word, i, words) =>
-    words[i - 1] === '--option' ? [word] : [],
-  );
-  const prefix = [
-    [nameOfSystem(plan), ...options.toSorted()].join(' '),
-    `${systemName(plan.workload.name)}${plan.faults.length === 0 ? ' without faults' : ''}`,
-  ].join('/');
+  const prefix = prefixOf(plan, command);
   const found = leaves(checks)
     .filter(({ valid }) => valid === false)
     .flatMap(({ checker, anomalies }) => {
@@ -29,6 +25,22 @@ export function signaturesOf(plan: Plan, { checks, verdict }: Result): readonly 
       return (kinds.length > 0 ? kinds : ['']).map((kind) => `${prefix}/${checker}${kind}`);
     });
   return [...new Set(found)].toSorted();
+}
+
+function prefixOf(plan: Plan, command = plan.night?.test ?? plan.reproduce): string {
+  const options = argumentsOf(command).flatMap((word, i, words) =>
+    words[i - 1] === '--option' ? [word] : [],
+  );
+  return [
+    [nameOfSystem(plan), ...options.toSorted()].join(' '),
+    `${systemName(plan.workload.name)}${plan.faults.length === 0 ? ' without faults' : ''}`,
+  ].join('/');
+}
+
+/** Returns whether a signature, or a prefix of one, may apply to a violation of the test that has this plan. */
+export function concerns(signature: string, plan: Plan, command?: string): boolean {
+  const prefix = prefixOf(plan, command);
+  return covers({ signature }, prefix) || covers({ signature: prefix }, signature);
 }
 
 /**

@@ -1,0 +1,117 @@
+/**
+ * Runs several tests on real nodes at once. One of them runs in this process, and each of the others in a {@link Child},
+ * so that neither the state of the user's modules nor the time for a report affects another test.
+ */
+import { waitingFor } from '../support/waiting.ts';
+import { Child } from './child.ts';
+import type { EngineOptions, Observer } from './run-test.ts';
+import { hasRoom, measureBusyProcessors } from './side-by-side.ts';
+import { runPart, type FinishedPart, type PartRequest } from './swarm-part.ts';
+
+/** Describes a test that may share the machine. A test without such a description runs alone. */
+type Place = { readonly isLight: boolean } | undefined;
+type Signals = Required<NonNullable<EngineOptions['interrupts']>>;
+
+interface RunningTest {
+  readonly place: Place;
+  /** The child that runs the test, or undefined if this process does. */
+  readonly child: Child | undefined;
+  /** The wait for the load to begin. What the test uses can be measured only after that. */
+  readonly starting: DisposableStack;
+  ended: Promise<void>;
+}
+
+export class Lanes implements AsyncDisposable {
+  readonly #processors: number;
+  readonly #observer: Observer;
+  readonly #signals: Signals;
+  /** The running tests, oldest first. */
+  readonly #running: RunningTest[] = [];
+  /** The children are reused, because a new process takes more than a second to load. */
+  readonly #children: Child[] = [];
+  readonly #freeBytes = process.availableMemory();
+  readonly #failed = new AbortController();
+
+  /** @param observer It receives the progress of the oldest running test, and everything else from all tests. */
+  constructor(processors: number, observer: Observer, signals: Signals) {
+    this.#processors = processors;
+    this.#observer = observer;
+    const discard = AbortSignal.any([signals.discard, this.#failed.signal]);
+    this.#signals = { ...signals, discard };
+    discard.addEventListener('abort', () => {
+      for (const { child } of this.#running) child?.call.discardPart().catch(() => {});
+    });
+  }
+
+  /** Resolves when a test can start. Rejects if a test has thrown an error, after the others have been discarded. */
+  async untilRoom(place: Place): Promise<void> {
+    while (this.#running.length > 0) {
+      const anyEnded = Promise.race(this.#running.map(({ ended }) => ended));
+      const { stop, discard } = this.#signals;
+      if (!place || this.#running.some((one) => !one.place) || stop.aborted || discard.aborted) {
+        await anyEnded;
+        continue;
+      }
+      const before = this.#running.filter(({ starting }) => starting.disposed);
+      const busyProcessors = await Promise.race([measureBusyProcessors(), anyEnded]);
+      if (busyProcessors === undefined || this.#running.some((one) => !before.includes(one))) continue;
+      const freeBytes = process.availableMemory();
+      const areLight = this.#running.map((one) => one.place?.isLight === true);
+      const usage = { areLight, busyProcessors, freeBytes, usedBytes: this.#freeBytes - freeBytes };
+      if (!discard.aborted && hasRoom(this.#processors, usage, place.isLight)) break;
+    }
+    this.#failed.signal.throwIfAborted();
+  }
+
+  /** Starts a test. `onEnd` is not called if the test is discarded. */
+  start(request: PartRequest, place: Place, onEnd: (part: FinishedPart) => void): void {
+    const isFree = (lane: Child | undefined): boolean => this.#running.every(({ child }) => child !== lane);
+    const child = isFree(undefined)
+      ? undefined
+      : (this.#children.find((one) => isFree(one) && !one.call.$closed) ?? this.#newChild(request));
+    const starting = new DisposableStack();
+    if (child) starting.use(waitingFor('the next test to start'));
+    const test: RunningTest = { place, child, starting, ended: Promise.resolve() };
+    this.#running.push(test);
+    const observer = { ...this.#observer, update: this.#updateOf(undefined) };
+    test.ended = (child ? child.call.runPart(request) : runPart(request, observer, this.#signals))
+      .then(onEnd, (error: unknown) => {
+        // A child that is interrupted while it is loading exits at once.
+        if (!this.#signals.discard.aborted && !(child && this.#signals.stop.aborted)) throw error;
+      })
+      .catch((error: unknown) => this.#failed.abort(error))
+      .finally(() => {
+        starting.dispose();
+        this.#running.splice(this.#running.indexOf(test), 1);
+      });
+  }
+
+  #newChild({ options: { runtime } }: PartRequest): Child {
+    const { print, onVerdict } = this.#observer;
+    const child: Child = new Child({
+      runtime,
+      interrupts: this.#signals,
+      showsOutput: true,
+      print,
+      update: (now) => this.#updateOf(child)(now),
+      onVerdict,
+    });
+    this.#children.push(child);
+    return child;
+  }
+
+  #updateOf(lane: Child | undefined): NonNullable<Observer['update']> {
+    return (now) => {
+      const test = this.#running.find(({ child }) => child === lane);
+      test?.starting.dispose();
+      if (test === this.#running[0]) this.#observer.update?.(now);
+    };
+  }
+
+  /** Discards the tests that are still running, and ends the children. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#failed.abort(new Error('the swarm has ended'));
+    await Promise.all(this.#running.map(({ ended }) => ended));
+    await Promise.all(this.#children.map((child) => child[Symbol.asyncDispose]()));
+  }
+}

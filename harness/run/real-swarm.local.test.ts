@@ -1,0 +1,49 @@
+import { globSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
+import type { TestOptions } from '../plan/test-options.ts';
+import { unlessInside } from '../provision/local/testing/test-environment.ts';
+import { annotationsNamed } from '../record/annotations.ts';
+import { runRealSwarm } from './real-swarm.ts';
+
+/** Runs tests as one swarm. It claims so many cores that there is room for a light test however busy the machine is. */
+async function swarmOf(system: string, tests: readonly TestOptions[]) {
+  using results = mkdtempDisposableSync(join(tmpdir(), 'labrys-real-swarm-'));
+  const lines: string[] = [];
+  const common = { rate: 40, evidence: 'basic', results: results.path } as const;
+  const run = await runRealSwarm(
+    { system, options: {} },
+    tests.map((options, i) => ({ ...common, seed: i + 1, ...options })),
+    { print: (line) => void lines.push(line) },
+    { processors: 64 },
+  );
+  const outputs = globSync(join(results.path, '*/nodes/n1/stdout.log')).map((file) =>
+    readFileSync(file, 'utf8'),
+  );
+  return { run, lines, firstLines: outputs.map((output) => output.split('\n')[0]) };
+}
+
+describe.skipIf(!unlessInside.here)(`a swarm on real nodes${unlessInside.reason}`, () => {
+  test('creates the initial data once, and gives it to the tests in this process and in others', async () => {
+    const system = join(import.meta.dirname, 'testing/initialized.ts');
+    const { run, lines, firstLines } = await swarmOf(system, [
+      { time: 4000, nemesis: 'power-failure:one' },
+      { time: 2000 },
+    ]);
+    expect(run.result.verdict, lines.join('\n')).toBe('pass');
+    expect(firstLines).toEqual([expect.stringMatching(/^created by \d+$/), firstLines[0]]);
+  });
+
+  test('stops a test at its violation, and discards the test that runs beside it', async () => {
+    // If these tests ran one after the other, or to their ends, they would exceed the time limit.
+    const long = { time: 600_000, workload: 'register' };
+    const { run, firstLines } = await swarmOf('raft', [
+      long,
+      { ...long, bug: 'stale-read', nemesis: 'partition:leader', nemesisInterval: 2000 },
+    ]);
+    expect([run.result.verdict, run.plan.seed, run.interrupted]).toEqual(['violation', 2, false]);
+    expect(annotationsNamed(run.annotations, 'interrupted')).toHaveLength(1);
+    expect(firstLines).toHaveLength(1);
+  });
+});

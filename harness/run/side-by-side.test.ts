@@ -1,0 +1,23 @@
+import { expect, test } from 'vitest';
+import { hasRoom } from './side-by-side.ts';
+
+const GB = 2 ** 30;
+const [LIGHT, HEAVY] = [true, false];
+
+test.each([
+  ['any test starts if none is running', 1, [], 5, HEAVY, true],
+  ['light tests share two cores', 2, [LIGHT, LIGHT], 0.8, LIGHT, true],
+  ['part of the cores stays free', 2, [LIGHT, LIGHT, LIGHT], 1.3, LIGHT, false],
+  ['other programs count', 2, [LIGHT], 1.1, LIGHT, false],
+  ['a heavy test waits for the light ones', 4, [LIGHT], 0.1, HEAVY, false],
+  ['nothing joins a heavy test, even while it is idle', 4, [HEAVY], 0.1, LIGHT, false],
+  ['heavy tests share a large machine', 16, [HEAVY, HEAVY], 3, HEAVY, true],
+] as const)('%s', (_, processors, areLight, busyProcessors, isNextLight, expected) => {
+  const usage = { areLight, busyProcessors, usedBytes: GB, freeBytes: 8 * GB };
+  expect(hasRoom(processors, usage, isNextLight)).toBe(expected);
+});
+
+test('a test does not start without memory for it', () => {
+  const usage = { areLight: [LIGHT], busyProcessors: 0.1, usedBytes: 2 * GB, freeBytes: 4 * GB };
+  expect(hasRoom(8, usage, LIGHT)).toBe(false);
+});

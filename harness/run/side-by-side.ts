@@ -1,0 +1,56 @@
+/** Decides when the machine has room for another test on real nodes. */
+import { cpus } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Plan } from '../record/plan.ts';
+import { LIGHT } from '../plan/swarm/kinds.ts';
+
+/** The number of CPU cores that a test with a heavy load may need. On a machine with fewer than twice as many, it runs alone. */
+export const HEAVY_PROCESSORS = 4;
+/** Light tests are added until they would use this share of the cores. The rest is for restarts, checks and reports. */
+const USABLE_SHARE = 0.8;
+/** The memory that must remain free, in bytes. */
+const SPARE_BYTES = 2 ** 30;
+/** How long the use of the cores is measured, in milliseconds. */
+const SAMPLE_MS = 1000;
+
+/** What the running tests use. Whatever else runs on the machine is charged to them. */
+export interface Usage {
+  /** For each running test, whether it is light. */
+  readonly areLight: readonly boolean[];
+  readonly busyProcessors: number;
+  readonly usedBytes: number;
+  readonly freeBytes: number;
+}
+
+/**
+ * Returns whether another test fits beside those that are running, on a machine with this many cores. A light test is
+ * expected to use as much as the average of the running tests.
+ */
+export function hasRoom(processors: number, usage: Usage, isNextLight: boolean): boolean {
+  const { areLight, busyProcessors, usedBytes, freeBytes } = usage;
+  const { length } = areLight;
+  if (length === 0) return true;
+  const reserved = HEAVY_PROCESSORS * areLight.filter((one) => !one).length;
+  const needed = isNextLight ? busyProcessors / length : HEAVY_PROCESSORS;
+  return (
+    reserved + needed <= processors &&
+    busyProcessors + needed <= USABLE_SHARE * processors &&
+    (2 * usedBytes) / length + SPARE_BYTES <= freeBytes
+  );
+}
+
+/** Resolves with the number of the machine's cores that were busy during the next second. */
+export async function measureBusyProcessors(): Promise<number> {
+  const idleMs = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0);
+  const [before, began] = [idleMs(), performance.now()];
+  await sleep(SAMPLE_MS);
+  return Math.max(0, cpus().length - (idleMs() - before) / (performance.now() - began));
+}
+
+/** Returns whether this machine can measure what the nodes of a test use, because they run on it. */
+export function runsOnThisMachine({ runtime }: Pick<Plan, 'runtime'>): boolean {
+  const isEngineHere = process.platform === 'linux' && /^(unix:|$)/.test(process.env['DOCKER_HOST'] ?? '');
+  return runtime === 'local' || (runtime === 'docker' && isEngineHere);
+}
+
+export const hasLightLoad = ({ phases }: Plan): boolean => (phases[0]?.perSecond ?? Infinity) <= LIGHT.rate;

@@ -1,0 +1,59 @@
+/** Runs one test of a swarm on real nodes, either in the swarm's own process or in a {@link Child}. */
+import type { Test } from '../plan/command-line.ts';
+import { prepare, type PreparedTest } from '../plan/prepare.ts';
+import type { SwarmOutcome } from '../plan/swarm/outcome.ts';
+import { modelsOf } from '../record/plan-models.ts';
+import type { Plan } from '../record/plan.ts';
+import { concerns } from '../report/trend/signature.ts';
+import type { Judged } from './check-run.ts';
+import { recordTest } from './record-test.ts';
+import type { EngineOptions, Observer } from './run-test.ts';
+import { figuresOf, type SwarmFigures } from './swarm-totals.ts';
+import { outcomeOf } from './thread-policy.ts';
+
+export interface PartRequest
+  extends Test, Pick<Plan, 'night'>, Pick<EngineOptions, 'needsMap'>, Pick<PreparedTest, 'initialCopies'> {
+  /** The command line of the whole swarm, on which the signatures of its violations are based. */
+  readonly command: string;
+  /** The signatures of the violations that are already known, or prefixes of them. */
+  readonly known: readonly string[];
+}
+
+/** A finished test of a swarm. It does not include the history, which is large. */
+export interface FinishedPart extends Judged, Required<SwarmOutcome> {
+  readonly figures: SwarmFigures;
+  readonly interrupted: boolean;
+}
+
+/** Plans a test of a swarm, and records it in its own directory. */
+export async function runPart(
+  { system, options, night, needsMap, initialCopies, command, known }: PartRequest,
+  observer: Observer,
+  interrupts: NonNullable<EngineOptions['interrupts']>,
+): Promise<FinishedPart> {
+  const prepared = stoppingEarly(await prepare(system, options), command, known);
+  const plan = { ...prepared.plan, night: night && { ...night, isPart: true } };
+  const run = await recordTest({ ...prepared, plan, initialCopies }, options, observer, {
+    needsMap,
+    interrupts,
+  });
+  const { folder, result, interrupted } = run;
+  const figures = figuresOf(run, prepared.faultKinds ?? []);
+  return { folder, plan: run.plan, result, ...outcomeOf(run), figures, interrupted };
+}
+
+/**
+ * Makes a test on real nodes stop as soon as a violation is certain, unless its options say otherwise. A test that may
+ * show a known violation runs to its end, because that violation would hide any other.
+ *
+ * @param command See {@link PartRequest.command}.
+ */
+export function stoppingEarly(test: PreparedTest, command: string, known: readonly string[]): PreparedTest {
+  const { plan, workload, runtime } = test;
+  if (plan.stopOnViolation !== undefined || runtime.traits.hasVirtualTime || plan.runtime === 'vm')
+    return test;
+  const checkers = workload.checkers(plan.workload.options, modelsOf(plan, workload));
+  const stops =
+    checkers.some(({ isSafety }) => isSafety) && !known.some((one) => concerns(one, plan, command));
+  return stops ? { ...test, plan: { ...plan, stopOnViolation: true } } : test;
+}
