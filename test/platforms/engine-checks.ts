@@ -104,8 +104,9 @@ const checks = {
     labrys.testWithFaults('examples/compose/compose.yml --client redis --time 30s --rate 50'),
   applications: (labrys) => labrys.testWithFaults('examples/shop/system.ts --time 30s'),
   async jobs(labrys) {
+    // While the store restarts, no client can connect, so some faults may not overlap any operation.
     const history = await labrys.testWithFaults(
-      'pg-boss --runtime docker --time 30s --rate 10 --with order=none',
+      'pg-boss --runtime docker --time 30s --rate 10 --with order=none --evidence basic',
     );
     assert.deepEqual(workersIn(history), new Set(['worker1', 'worker2']));
   },

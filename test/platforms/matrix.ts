@@ -1,10 +1,11 @@
 /**
  * `npm run platforms -- [NAME...]` tests Labrys on each platform, or only on those that are named, and updates
- * docs/reference/platforms.md. It exits with code 1 if a check fails, and then keeps the files of the runs.
+ * docs/reference/platforms.md. `--only CHECK` repeats one check of engines that already have a row. The command exits with code 1 if a check fails, and then keeps the files of the runs.
  */
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { parseArgs } from 'node:util';
 import { agentImage } from '../../harness/provision/docker/agent/agent.ts';
 import { connect } from '../../harness/provision/docker/engine/engine.ts';
 import { ensureImage } from '../../harness/provision/docker/image/image.ts';
@@ -23,6 +24,11 @@ const onKernel = (check: typeof checkRestrictedNamespaces) => async () => {
   results.forEach(print);
   return { version: `Linux ${/^[\d.]+/.exec(kernel)?.[0]}`, results };
 };
+
+const {
+  values: { only },
+  positionals,
+} = parseArgs({ options: { only: { type: 'string' } }, allowPositionals: true });
 
 const rows: Readonly<Record<string, Row>> = {
   ...Object.fromEntries(
@@ -44,7 +50,7 @@ async function onEngine({ open }: Platform): ReturnType<Row['run']> {
   chmodSync(folder, 0o777);
   const results: PlatformResult[] = [];
   await using place = await open(folder);
-  for (const what of engineChecks) {
+  for (const what of engineChecks.filter((one) => one === (only ?? one))) {
     const failure = await checkEngine(what, place, folder).catch((error: Error) => error);
     results.push(print({ what, works: !failure, ...(failure && { detail: failure.message }) }));
   }
@@ -59,7 +65,7 @@ function print(result: PlatformResult): PlatformResult {
 }
 
 const names = Object.keys(rows);
-const asked = process.argv.length > 2 ? process.argv.slice(2) : names;
+const asked = positionals.length > 0 ? positionals : names;
 if (!asked.every((name) => names.includes(name))) {
   console.error(`The platforms are: ${names.join(', ')}`);
   process.exit(64);
@@ -72,7 +78,11 @@ for (const name of asked) {
   );
   if (!found?.results.every(({ works }) => works)) process.exitCode = 1;
   if (!found) continue;
-  const results = found.results.map(({ what, works }) => ({ what, works }));
+  const earlier =
+    only === undefined ? [] : (recordedPlatforms().find((one) => one.name === name)?.results ?? []);
+  const results = [
+    ...new Map([...earlier, ...found.results].map(({ what, works }) => [what, { what, works }])).values(),
+  ];
   const day = new Date().toISOString().slice(0, 10);
   const all = [
     ...recordedPlatforms().filter((one) => one.name !== name),
