@@ -82,10 +82,18 @@ async function evidenceOfClocks(
   isWrong: (one: Measured) => boolean,
   tell: (one: Measured) => string,
 ): Promise<Evidence> {
+  let earlier: readonly Measured[] = [];
   for (let number = 1; ; number++) {
-    const seen = await measure(time, nodes, clock);
+    const all = await measure(time, nodes, clock);
+    // A server that keeps forking always has a process that has just started, so leave those out when repeating.
+    const isOld = (one: Measured): boolean =>
+      earlier.some(({ node, process }) => node === one.node && process === one.process);
+    const seen = all.filter(
+      (one) => isOld(one) || !all.some((other) => other.node === one.node && isOld(other)),
+    );
     const wrong = seen.filter(isWrong);
     if (wrong.length === 0 || number === MEASUREMENTS) return verdict(nodes, seen, wrong, tell);
+    earlier = all;
   }
 }
 
