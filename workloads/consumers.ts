@@ -40,6 +40,7 @@ const consumers: Workload<ConsumerOps, ConsumerOptions> = {
     'appends to a few logs and commits the processed offsets; consumers that resume must not skip entries',
   defaults: { logs: 3, perLog: 0, read: 0.05, commit: 0.05, within: 5000 },
   reads: ['read', 'resume'],
+  takes: ['resume'],
   allowedValues: {
     logs: wholeNumber(),
     perLog: wholeNumber(0, 1e9),

@@ -51,6 +51,8 @@ interface Attempts {
   /** The number of answers since the last error, and the time of the first of them. */
   streak: number;
   since: number;
+  /** How often an error has ended a streak. Each time, the streak that is required doubles. */
+  relapses: number;
   dueAt: number;
 }
 
@@ -93,8 +95,7 @@ export class RecoveryProbes implements OperationGenerator<Operations> {
     if (attempts === undefined || event.type === 'invoke') return;
     this.#running.delete(event.process);
     if (event.type === 'ok') this.#succeeded(attempts, event.value as ProbeOutput);
-    else if (this.#now < (this.#giveUpAt as number))
-      this.#failed(attempts, event.type === 'fail' && !event.isUnsent);
+    else if (this.#now < (this.#giveUpAt as number)) this.#failed(attempts, event);
   }
 
   #succeeded(attempts: Attempts, { replicas }: ProbeOutput): void {
@@ -104,17 +105,21 @@ export class RecoveryProbes implements OperationGenerator<Operations> {
     if (probe.via === undefined && replicas.length > 1)
       return void this.#waiting.push(...replicas.map((via) => attemptsAt({ ...probe, via }, steps)));
     if (attempts.streak++ === 0) attempts.since = this.#now;
-    if (attempts.streak < this.#options.streak && this.#now - attempts.since < STREAK_NS)
+    if (
+      attempts.streak < this.#options.streak * 2 ** attempts.relapses &&
+      this.#now - attempts.since < STREAK_NS
+    )
       this.#waiting.push({ ...attempts, step: 0, key: undefined });
   }
 
-  /** A refusal does not end a streak, because a healthy system may refuse some requests, or limit their rate. */
-  #failed(attempts: Attempts, isRefused: boolean): void {
-    const keepsKey = isRefused && attempts.step > 0 && attempts.refusals++ < MAX_REFUSALS;
+  /** A normal refusal does not end a streak, because a healthy system may refuse some requests, or limit their rate. */
+  #failed(attempts: Attempts, { type, isUnsent, isRefused }: Observation<Operations>): void {
+    const keepsKey = type === 'fail' && !isUnsent && attempts.step > 0 && attempts.refusals++ < MAX_REFUSALS;
+    const endsStreak = !keepsKey && !isRefused && attempts.streak > 0;
     this.#waiting.push({
       ...attempts,
       ...(!keepsKey && { step: 0, key: undefined, refusals: 0 }),
-      ...(!isRefused && { streak: 0 }),
+      ...(endsStreak && { streak: 0, relapses: attempts.relapses + 1 }),
       dueAt: this.#now + RETRY_NS,
     });
   }
@@ -128,5 +133,6 @@ const attemptsAt = (probe: Probe, steps: readonly string[]): Attempts => ({
   refusals: 0,
   streak: 0,
   since: 0,
+  relapses: 0,
   dueAt: 0,
 });

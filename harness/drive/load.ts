@@ -17,7 +17,7 @@ import { ClientCall, isNotApplied, Operation } from './operation.ts';
 import { LateAnswers } from './late-answers.ts';
 import { EventLoopMonitor, type LoopDelay } from './event-loop-monitor.ts';
 import type { BusyPeriod } from './machine-monitor.ts';
-import { OperationErrors } from './operation-errors.ts';
+import { isNormalRefusal, OperationErrors } from './operation-errors.ts';
 import {
   OutcomeRecorder,
   outcomeWithoutAnswer,
@@ -356,7 +356,9 @@ export class Load {
     };
     worker.open(onOpen, (error) => {
       this.#countError('connect', error);
-      this.#track('connect', worker.node.name, this.#time.now(), messageOf(error));
+      const { name } = worker.node;
+      if (!this.#request.programs) this.#errors.notConnected(name, error, this.#request.hadFaults());
+      this.#track('connect', name, this.#time.now(), messageOf(error), true);
       this.#request.programs?.started(worker, error);
       this.#sessions?.mayMove(worker, 'failure');
     });
@@ -528,6 +530,7 @@ export class Load {
     const isNoEffect =
       isNotApplied(error) || (operation.requests.areAllUnsent && !(error instanceof ClientFailure));
     const isLate = operation.ended;
+    operation.isRefused = isNormalRefusal(error);
     this.#errors.classify(error, isNoEffect || operation.isRead);
     if (!isLate) this.#countError(operation.f, error);
     if (isNoEffect) this.#onNoEffect(operation, messageOf(error));
@@ -656,8 +659,10 @@ export class Load {
     const { process, node, f, key } = operation;
     const invokedAt = operation.deadline - this.#request.deadlineMs * 1e6;
     // A consumer that no longer receives anything does not work either, although its calls succeed.
-    const isEmpty = output === null && this.#request.takes?.includes(f);
-    this.#track(f, node, invokedAt, type !== 'ok' ? (error ?? '') : isEmpty ? NOTHING_RECEIVED : undefined);
+    const isEmpty =
+      this.#request.takes?.includes(f) && (output === null || (Array.isArray(output) && output.length === 0));
+    if (type !== 'ok') this.#track(f, node, invokedAt, error ?? '', operation.isRefused);
+    else this.#track(f, node, invokedAt, isEmpty ? NOTHING_RECEIVED : undefined, true);
     if (type === 'ok' && !operation.isRead) {
       this.#request.triggers.happened(`${f} was acknowledged`, node);
       this.#request.onWrite?.(f, invokedAt);
@@ -669,6 +674,7 @@ export class Load {
         f,
         key,
         ...(type === 'ok' && { value: output }),
+        ...(operation.isRefused && { isRefused: true }),
         ...(type === 'fail' && operation.requests.areAllUnsent && { isUnsent: true }),
       });
     } catch (cause) {
@@ -679,9 +685,9 @@ export class Load {
   }
 
   /** Notes an outcome in {@link working}. It is a success unless `error` is given. */
-  #track(f: string, node: string, invokedAt: number, error?: string): void {
+  #track(f: string, node: string, invokedAt: number, error?: string, isNormal = false): void {
     if (error === undefined) this.working.succeeded(f, node, invokedAt, this.#request.hadFaults());
-    else this.working.failed(f, node, invokedAt, this.#time.now(), error);
+    else this.working.failed(f, node, invokedAt, this.#time.now(), error, isNormal);
   }
 
   #failRun(cause: unknown): void {

@@ -1,3 +1,4 @@
+import { soundsLikeDamage } from '../record/error-kinds.ts';
 import { isMistake } from '../support/inspect-error.ts';
 import type { Time } from '../time.ts';
 import { isNotApplied } from './operation.ts';
@@ -27,9 +28,15 @@ function withCauses(error: unknown, depth = 0): (Error & { code?: unknown; unexp
 }
 
 /** Returns whether an error says that the system declined an operation in the normal course of its work. */
-const isRefusal = (error: unknown): boolean =>
-  isNotApplied(error) &&
+export const isNormalRefusal = (error: unknown): boolean =>
+  (isNotApplied(error) || (error instanceof Error && error.name === 'RoutineError')) &&
   !withCauses(error).some(({ code, unexpected }) => unexpected || CONNECTION_FAILURE.test(String(code)));
+
+interface ConnectionError {
+  readonly node: string;
+  readonly time: number;
+  readonly message: string;
+}
 
 interface ErrorCount {
   /**
@@ -57,6 +64,8 @@ export class OperationErrors {
   readonly #began: number;
   readonly #operations = new Map<string, OperationCount>();
   readonly #unexpected = new Set<string>();
+  readonly #routine = new Set<string>();
+  readonly #ofConnections: ConnectionError[] = [];
   readonly #violating = new Set<string>();
   readonly #inexcusable = new Set<string>();
   #ok = 0;
@@ -93,7 +102,11 @@ export class OperationErrors {
   classify(error: unknown, isFail: boolean): void {
     // The name identifies the class, because a user's file may import another copy of this package.
     const isViolation = withCauses(error).some(({ name }) => name === 'Violation');
-    const messages = isViolation ? this.#violating : isFail && !isRefusal(error) && this.#unexpected;
+    const messages = isViolation
+      ? this.#violating
+      : isNormalRefusal(error)
+        ? !isFail && this.#routine
+        : isFail && this.#unexpected;
     if (messages && messages.size < MAX_CLASSIFIED) messages.add(messageOf(error));
     if (
       (isMistake(error) || (error instanceof Error && error.name === 'Inexcusable')) &&
@@ -102,14 +115,32 @@ export class OperationErrors {
       this.#inexcusable.add(messageOf(error));
   }
 
+  /**
+   * Notes that a client could not be opened, which the history does not show. A node may refuse its clients for a long
+   * time after a fault, and the recovery check waits for that to end. After the first fault, only errors about damaged
+   * data are therefore noted.
+   */
+  notConnected(node: string, error: unknown, hadFaults: boolean): void {
+    const message = messageOf(error);
+    const isViolation = withCauses(error).some(({ name }) => name === 'Violation');
+    if (!isViolation && !soundsLikeDamage(message) && (hadFaults || isNormalRefusal(error))) return;
+    if (isViolation) this.classify(error, true);
+    if (this.#ofConnections.length < MAX_CLASSIFIED)
+      this.#ofConnections.push({ node, time: this.#time.now(), message });
+  }
+
   /** The messages that {@link classify} has noted, as details for the annotation that ends the run. */
   get classified(): {
     unexpectedErrors?: string[];
+    routineErrors?: string[];
+    connectionErrors?: ConnectionError[];
     violatingErrors?: string[];
     inexcusableErrors?: string[];
   } {
     return {
       ...(this.#unexpected.size > 0 && { unexpectedErrors: [...this.#unexpected] }),
+      ...(this.#routine.size > 0 && { routineErrors: [...this.#routine] }),
+      ...(this.#ofConnections.length > 0 && { connectionErrors: this.#ofConnections }),
       ...(this.#violating.size > 0 && { violatingErrors: [...this.#violating] }),
       ...(this.#inexcusable.size > 0 && { inexcusableErrors: [...this.#inexcusable] }),
     };

@@ -35,6 +35,8 @@ export class Operation {
    */
   newSession: number | undefined;
   ended = false;
+  /** True if the system declined the operation in the normal course of its work. */
+  isRefused = false;
   #controller: AbortController | undefined;
   #abortedFor: string | undefined;
 

@@ -1,4 +1,5 @@
 import type { Operations } from 'knossos-js';
+import { AFTERMATH_NS } from 'knossos-js/authoring';
 import type { Phase } from '../record/plan.ts';
 import type { OperationGenerator } from '../workload.ts';
 import type { Node } from '../runtime.ts';
@@ -29,12 +30,17 @@ const catchUpMs = 1000;
 const untriedMs = 2000;
 /** An operation counts as broken only if it has failed this many times in a row. */
 const leastFailures = 5;
+/** Errors have stopped once this many operations have succeeded since the last one, and this much time has passed. */
+const withoutErrors = { operations: 50, ns: 1e9 };
+/** Errors that do not stop are recorded for this long after the time in which a fault explains them. */
+const pastAftermathNs = 3e9;
 
 export interface RecoveryCheckRequest extends DriveRequest {
   readonly nemesis: Nemesis;
   readonly programs?: ClientPrograms | undefined;
   readonly working: WorkingOperations;
   readonly runLoad: (phase: Phase, source: OperationGenerator<Operations>) => Promise<void>;
+  readonly stopLoad: () => void;
 }
 
 /**
@@ -46,6 +52,7 @@ export interface RecoveryCheckRequest extends DriveRequest {
  *   when another node is missing.
  * - Every kind of operation that worked before must work again, at as many nodes as before. Otherwise the run is
  *   undecided.
+ * - Errors must stop. The load goes on until they do, or until the faults no longer explain them.
  *
  * A failure counts as a violation only if the same run shows that the system can do better. That is the case if the
  * system recovered from earlier faults, or if it served clients without the killed node at some other point, even if
@@ -133,9 +140,10 @@ export class RecoveryCheck {
     // Skip the check for applications, which may legitimately reject all further actions, for example because they are
     // out of stock.
     if (this.#request.workload.hasProperties) return;
-    if (this.#writes === 0 || this.#request.signal.aborted) return;
+    if (this.#request.signal.aborted || (this.#writes === 0 && !this.#hasTriedWrites)) return;
     const outages = plan.outages && !this.#request.system.needsEveryNode ? await this.#nodesToKill() : [];
-    if (outages.length === 0 && this.#lastWriteAt > this.#healedAt && this.#broken().length === 0) return;
+    const isWell = this.#lastWriteAt > this.#healedAt && this.#broken().length === 0 && !this.#mayStillErr;
+    if (outages.length === 0 && isWell) return;
     let ended = false;
     const load = runLoad(
       { name: 'main', perSecond: phase.perSecond, faultsAllowed: false },
@@ -150,14 +158,37 @@ export class RecoveryCheck {
         return this.recordFailure(`no write succeeded within ${seconds} s after all faults were healed`);
       for (const node of outages) if (!(await this.#toleratesLossOf(node))) return;
       await this.#untilAllWork(seconds);
+      const { time, signal } = this.#request;
+      while (this.#mayStillErr && !signal.aborted && !this.#exhausted)
+        await time.sleep(pollMs, signal).catch(() => {});
     } finally {
       ended = true;
-      await load;
+      // A client that cannot connect never asks for an operation, so it never learns that the load has ended.
+      const timer = this.#request.time.after(plan.deadlineMs + untriedMs, () => this.#request.stopLoad());
+      await load.finally(() => timer.cancel());
     }
   }
 
   get #healedAt(): number {
     return Math.max(...this.#request.nemesis.healedAt);
+  }
+
+  /** True if many writes have been tried, so that a run without a successful one is bad news. */
+  get #hasTriedWrites(): boolean {
+    const { working, workload } = this.#request;
+    return working.failuresExcept(['connect', ...(workload.reads ?? [])]) >= withoutErrors.operations;
+  }
+
+  /** True if errors have occurred since the last fault, and it is too early to tell whether they have stopped. */
+  get #mayStillErr(): boolean {
+    const { working, time, system } = this.#request;
+    const { invokedAt, endedAt, successesSince } = working.lastError;
+    const aftermathNs = Math.max(AFTERMATH_NS, 2e9 * (system.electionSeconds ?? 0));
+    return (
+      invokedAt >= this.#healedAt &&
+      time.now() < this.#healedAt + aftermathNs + pastAftermathNs &&
+      (successesSince < withoutErrors.operations || time.now() < endedAt + withoutErrors.ns)
+    );
   }
 
   #broken(): readonly BrokenOperation[] {
@@ -179,8 +210,10 @@ export class RecoveryCheck {
     const { name, nodes, workedAt, error } = broken;
     const where = new Intl.ListFormat('en-GB').format(nodes);
     this.#doubt(
-      `${name} did not succeed at ${where} within ${seconds} s after all faults were healed, although it had ` +
-        `worked ${workedAt > 1 ? `at ${workedAt} nodes before the faults` : 'earlier'}` +
+      `${name} did not succeed at ${where} within ${seconds} s after all faults were healed` +
+        (workedAt > 0
+          ? `, although it had worked ${workedAt > 1 ? `at ${workedAt} nodes before the faults` : 'earlier'}`
+          : '') +
         (error ? `. The last error was “${error.slice(0, 200)}”` : ''),
     );
   }

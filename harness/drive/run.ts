@@ -215,6 +215,7 @@ export class RunDriver {
       programs: this.#programs,
       working: this.#load.working,
       runLoad: (phase, source) => this.#load.run(phase, source, request.signal),
+      stopLoad: () => this.#load.stop(),
     });
   }
 

@@ -1,4 +1,5 @@
 import { ExpectedError } from '../errors.ts';
+import { soundsLikeDamage } from '../record/error-kinds.ts';
 import { isMistake } from '../support/inspect-error.ts';
 import { locationOf } from '../support/source-location.ts';
 import type { Time } from '../time.ts';
@@ -37,11 +38,13 @@ export function withTimeout<T>(
 
 /**
  * Returns the message of an error. The error code of its cause is appended if the message omits it, as the errors from
- * `fetch` do.
+ * `fetch` do. So is the message of a cause that reports damaged data.
  */
 export function messageOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  const code = (error.cause as NodeJS.ErrnoException | undefined)?.code;
+  const { code, message } = Object(error.cause) as Partial<NodeJS.ErrnoException>;
+  if (typeof message === 'string' && soundsLikeDamage(message) && !soundsLikeDamage(error.message))
+    return `${error.message}: ${message}`;
   return code === undefined || error.message.includes(code) ? error.message : `${error.message}, ${code}`;
 }
 

@@ -11,6 +11,8 @@ interface Outcomes {
   /** The number of failures since the latest success. */
   failures: number;
   error?: string | undefined;
+  /** Whether any failure was an error, as opposed to a refusal. */
+  hasErred?: true;
 }
 
 /** A kind of operation that does not work as well as it did before the faults. */
@@ -18,7 +20,7 @@ export interface BrokenOperation {
   readonly name: string;
   /** The nodes at which it has been failing. */
   readonly nodes: readonly string[];
-  /** The number of nodes at which it worked at the same time before the faults, or 1 if that is more. */
+  /** The number of nodes at which it worked at the same time before the faults, or 1 if that is more. It is 0 if it has never worked. */
   readonly workedAt: number;
   /** The number of failures at these nodes since each node's latest success. */
   readonly failures: number;
@@ -35,16 +37,32 @@ export interface BrokenOperation {
 export class WorkingOperations {
   /** The outcomes, by the name of the operation and then by the node to which the client was connected. */
   readonly #outcomes = new Map<string, Map<string, Outcomes>>();
+  /** The latest error that was not a refusal: when its operation was invoked and ended, and how many have succeeded since. */
+  readonly lastError = { invokedAt: -Infinity, endedAt: -Infinity, successesSince: 0 };
 
   succeeded(name: string, node: string, invokedAt: number, hadFaults: boolean): void {
     const outcomes = this.#at(name, node);
     outcomes.lastSuccess = Math.max(outcomes.lastSuccess, invokedAt);
     outcomes.failures = 0;
+    this.lastError.successesSince++;
     if (!hadFaults) (outcomes.beforeFaults ??= { first: invokedAt, last: invokedAt }).last = invokedAt;
   }
 
-  failed(name: string, node: string, invokedAt: number, now: number, error: string | undefined): void {
+  /** @param isNormal Whether a healthy system may fail in this way, for example by refusing the operation. */
+  failed(
+    name: string,
+    node: string,
+    invokedAt: number,
+    now: number,
+    error: string | undefined,
+    isNormal = true,
+  ): void {
     const outcomes = this.#at(name, node);
+    if (!isNormal) {
+      outcomes.hasErred = true;
+      if (invokedAt >= this.lastError.invokedAt)
+        Object.assign(this.lastError, { invokedAt, endedAt: now, successesSince: 0 });
+    }
     outcomes.lastFailure = Math.max(outcomes.lastFailure, invokedAt);
     outcomes.failedAt = now;
     outcomes.failures++;
@@ -52,13 +70,14 @@ export class WorkingOperations {
   }
 
   /**
-   * Returns the operations that once succeeded, but now work at too few nodes. An operation works at a node if it has
+   * Returns the operations that work at too few nodes, except those that have only ever been refused. An operation works at a node if it has
    * succeeded there since `healedAt`, or has not failed since its last success.
    */
   broken(healedAt: number): BrokenOperation[] {
     return [...this.#outcomes].flatMap(([name, byNode]) => {
       const all = [...byNode.values()];
-      if (all.every(({ lastSuccess }) => lastSuccess === -Infinity)) return [];
+      const hasWorked = all.some(({ lastSuccess }) => lastSuccess > -Infinity);
+      if (!hasWorked && !all.some(({ hasErred }) => hasErred)) return [];
       const spans = all.flatMap(({ beforeFaults }) => beforeFaults ?? []);
       const workedAt = Math.max(
         1,
@@ -74,12 +93,19 @@ export class WorkingOperations {
       return {
         name,
         nodes: failing.map(([node]) => node).toSorted(),
-        workedAt,
+        workedAt: hasWorked ? workedAt : 0,
         failures: failing.reduce((sum, [, { failures }]) => sum + failures, 0),
         failedAt: latest.failedAt,
         error: latest.error,
       };
     });
+  }
+
+  /** Returns the number of failures since each node's latest success, for all operations but the given ones. */
+  failuresExcept(names: readonly string[]): number {
+    return [...this.#outcomes]
+      .flatMap(([name, byNode]) => (names.includes(name) ? [] : [...byNode.values()]))
+      .reduce((sum, { failures }) => sum + failures, 0);
   }
 
   #at(name: string, node: string): Outcomes {

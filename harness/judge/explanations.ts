@@ -6,7 +6,7 @@
 import type { Disturbance } from 'knossos-js';
 import { AFTERMATH_NS, isCloseTo, type Occasion } from 'knossos-js/authoring';
 import { annotationsNamed, type Annotation, type AnnotationNamed } from '../record/annotations.ts';
-import { isNoAnswer, kindOfError } from '../record/error-kinds.ts';
+import { isNoAnswer, kindOfError, soundsLikeDamage } from '../record/error-kinds.ts';
 import type { Plan } from '../record/plan.ts';
 import { disturbingFaults, recordedFaults } from '../record/recorded-faults.ts';
 import type { Unexplained } from '../record/result.ts';
@@ -57,13 +57,6 @@ export function disturbancesIn(annotations: readonly Annotation[], electionSecon
   }));
   return [...faults, ...crashes];
 }
-
-/**
- * Matches the words with which programs report damaged data. A restart explains a refused connection, but it does not
- * explain these.
- */
-const DAMAGE =
-  /corrupt|\bXX00[12]\b|missing chunk|invalid page|image is malformed|\b(checksum|crc\d*)\b.*\b(mismatch|fail|error|invalid|wrong|does not match)|\b(bad|invalid|wrong|incorrect) (checksum|crc)|\btorn (page|write|record|row)|\bdamaged\b|\bdata loss\b/i;
 
 /** Knows everything in one run that can explain a {@link Mishap}. */
 export class Explanations {
@@ -129,10 +122,6 @@ export class Explanations {
   }
 }
 
-/** Returns whether an error message speaks of damaged data, such as a wrong checksum. */
-export const soundsLikeDamage = (message: string): boolean => DAMAGE.test(message.slice(0, MAX_SEARCHED));
-
-const MAX_SEARCHED = 1000;
 const MAX_MESSAGE = 200;
 const MAX_GROUPS = 10;
 

@@ -2,10 +2,10 @@ import type { History } from 'knossos-js';
 import { AFTERMATH_NS } from 'knossos-js/authoring';
 import { FAIL, OK } from 'knossos-js/results';
 import { annotationsNamed, type Annotation } from '../record/annotations.ts';
-import { isNoAnswer } from '../record/error-kinds.ts';
+import { isNoAnswer, soundsLikeDamage } from '../record/error-kinds.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { countWithoutEvaluations } from './evaluations.ts';
-import { soundsLikeDamage, type Explanations, type Mishap } from './explanations.ts';
+import { type Explanations, type Mishap } from './explanations.ts';
 
 /** The errors of a run's operations that count against the system. */
 export interface JudgedErrors {
@@ -43,8 +43,15 @@ export function judgeErrors(
 ): JudgedErrors {
   const { length, outcome, callTime, returnTime, names, f, nodes, node, errors, error } = history;
   const phases = annotationsNamed(annotations, 'phase');
-  const { unexpectedErrors, violatingErrors } = phases.at(-1)?.details ?? {};
+  const {
+    unexpectedErrors,
+    violatingErrors,
+    routineErrors,
+    connectionErrors = [],
+  } = phases.at(-1)?.details ?? {};
   const [unexpected, violating] = [new Set(unexpectedErrors), new Set(violatingErrors)];
+  const routine = new Set(routineErrors);
+  const isWithdrawn = withdrawalsOf(history, callbacks?.f);
   const isDamage = errors.map(soundsLikeDamage);
   const isTimeout = errors.map(isNoAnswer);
   const isStartingUp = startOf(history);
@@ -55,9 +62,8 @@ export function judgeErrors(
     if (outcome[id] === OK) continue;
     const [what, index] = [names[f[id] as number] as string, error[id] as number];
     const message = errors[index] ?? 'the outcome is unknown';
-    // The workload's checker judges the requests that nodes send to Labrys. An operation that never ended belongs to a
-    // run that was cut short.
-    if (what === callbacks?.f || returnTime[id] === Infinity) continue;
+    // An operation that never ended belongs to a run that was cut short.
+    if (returnTime[id] === Infinity || (what === callbacks?.f && isWithdrawn(id))) continue;
     const from = callTime[id] as number;
     const to = returnTime[id] as number;
     const mishap = { what, message, from, to, node: nodes[node[id] as number] };
@@ -65,18 +71,52 @@ export function judgeErrors(
       if (!explanations.hasDamageCloseTo(mishap)) found.violations.push(mishap);
       continue;
     }
-    const isRefusal = outcome[id] === FAIL && !isTimeout[index] && !unexpected.has(message);
+    const isRefusal =
+      outcome[id] === FAIL ? !isTimeout[index] && !unexpected.has(message) : routine.has(message);
     if (!isDamage[index] && (isRefusal || isStartingUp(id) || to >= stop)) continue;
     if (explanations.explains(mishap)) continue;
     const wasAwaited = !ignoreLateAnswers.includes(what) && mainEnd >= from + deadlineMs * 1e6 + PATIENCE_NS;
     const maybeSlow = (isTimeout[index] && !wasAwaited) || explanations.mayBeMachine(mishap);
     (maybeSlow ? found.slow : found.unexplained).push(mishap);
   }
+  const warmAt = new Map(
+    connectionErrors.length > 0 ? nodes.map((name) => [name, endOfStart(history, name)]) : [],
+  );
+  for (const { time, ...error } of connectionErrors) {
+    const mishap = { ...error, what: 'connect', from: time, to: time };
+    if (violating.has(error.message)) {
+      if (!explanations.hasDamageCloseTo(mishap)) found.violations.push(mishap);
+    } else if (
+      soundsLikeDamage(error.message) ||
+      (time > (warmAt.get(error.node) ?? Infinity) && time < stop)
+    ) {
+      if (!explanations.explains(mishap))
+        (explanations.mayBeMachine(mishap) ? found.slow : found.unexplained).push(mishap);
+    }
+  }
   const { unexplained, violations, slow } = found;
   const areRare =
     slow.length <=
     Math.max(MAX_SLOW.operations, MAX_SLOW.share * countWithoutEvaluations(history, annotations));
   return { unexplained: areRare ? unexplained : [...unexplained, ...slow], violations };
+}
+
+/**
+ * Returns a function that tells whether a client called another operation with the key of a callback. A worker may
+ * abandon a job that a client has tried to cancel.
+ */
+function withdrawalsOf(history: History, callback: string | undefined): (id: number) => boolean {
+  const keys = new Set<unknown>();
+  if (callback !== undefined) for (const { f, key } of history) if (f !== callback) keys.add(key);
+  return (id) => keys.has(history.keys[history.key[id] as number]);
+}
+
+/** Returns the time by which a node has certainly finished starting. See {@link startOf}. */
+function endOfStart({ length, outcome, returnTime, nodes, node }: History, name: string): number {
+  for (let id = 0; id < length; id++)
+    if (outcome[id] === OK && nodes[node[id] as number] === name)
+      return (returnTime[id] as number) + WARM_UP_NS;
+  return Infinity;
 }
 
 /** Returns the time of the last invocation. In an interrupted run, Labrys abandoned the operations that ended later. */

@@ -9,3 +9,18 @@ export const isNoAnswer = (message: string): boolean => kindOfError(message) ===
 /** Replaces the numbers and ids in an error message with `#`, so that errors of one kind can be counted together. */
 export const kindOfError = (message: string): string =>
   message.replaceAll(/\b(?=[a-f]*\d)(0x)?[\da-f]{8,}(-[\da-f]{4,})*\b|\d+/gi, '#');
+
+/**
+ * Matches the words with which programs report damaged data. A restart explains a refused connection, but it does not
+ * explain these.
+ */
+const DAMAGE =
+  /corrupt|\bXX00[12]\b|missing chunk|invalid page|image is malformed|\b(checksum|crc\d*)\b.*\b(mismatch|fail|error|invalid|wrong|does not match)|\b(bad|invalid|wrong|incorrect) (checksum|crc)|\btorn (page|write|record|row)|\bdamaged\b|\bdata loss\b/i;
+
+/** Returns whether an error message speaks of damaged data, such as a wrong checksum. */
+export const soundsLikeDamage = (message: string): boolean => DAMAGE.test(message.slice(0, MAX_SEARCHED));
+
+const MAX_SEARCHED = 1000;
+
+/** The HTTP statuses that a healthy system returns from time to time: a conflict, a failed precondition, a lock or a rate limit. */
+export const ROUTINE_STATUSES: readonly number[] = [409, 412, 423, 425, 429];

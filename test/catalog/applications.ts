@@ -55,6 +55,35 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     says: /pay no longer worked .* returned 502/,
   },
   {
+    behavior: 'half-forbidden',
+    about: 'After the database has restarted, every other order gets 403 for good.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /returned 403/,
+  },
+  {
+    behavior: 'reads-stay-flaky',
+    about: 'After the database has restarted, every third read gets 500 for good.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /no fault explains.* returned 500/,
+  },
+  {
+    behavior: 'garbles',
+    workload: 'totals',
+    about: 'Just after a restart, the shop responds with 200 and a body that is not JSON.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /could not parse the response/,
+  },
+  {
+    behavior: 'one-has-no-route',
+    workload: 'payments',
+    about: 'One of two API servers answers 404 to every order, and several calls share each key.',
+    verdict: 'undecided',
+    says: /no such route/,
+  },
+  {
     behavior: 'no-route',
     workload: 'totals',
     about: 'Every order gets 404, and the action ignores the response.',
@@ -65,7 +94,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     behavior: 'loses-sessions',
     about: 'Every fifth order gets 401, although there is no fault.',
     verdict: 'undecided',
-    says: /no fault explains.* returned 401/,
+    says: /returned 401/,
   },
   {
     behavior: 'renumbers',
@@ -124,6 +153,12 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
   {
     behavior: 'rejects-duplicates',
     about: 'The second copy of an order that is still in progress gets 409.',
+    verdict: 'pass',
+  },
+  {
+    behavior: 'plain',
+    workload: 'calls',
+    about: 'An action sends two different writes to one URL, and the second one sometimes gets 409.',
     verdict: 'pass',
   },
   {
@@ -190,6 +225,21 @@ done`,
     },
     verdict: 'undecided',
     says: /the first order is gone|error: 404/,
+  },
+  {
+    behavior: 'one-miscounts',
+    about:
+      'One of two API servers always reports that there are no orders, and a final check asks for their number.',
+    scripts: {
+      finally_counted: `count=$(curl -fsS --max-time 5 "http://$LABRYS_ADDRESS/count") || exit\n[ "$count" -gt 0 ]`,
+    },
+    verdict: 'violation',
+    says: /at api2/,
+  },
+  {
+    behavior: 'limits-rate',
+    about: 'Every fourth request gets 429, and the scripts print the errors of `curl`.',
+    verdict: 'pass',
   },
   {
     ...rests(503),

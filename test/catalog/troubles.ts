@@ -69,6 +69,21 @@ export const TROUBLES: readonly Trouble[] = [
   passes('slow-start', CALM, 'All requests fail during the first two seconds of the cluster.'),
   passes('slow-recovery', RESTARTS, 'All requests fail for 1.5 s after a restart.'),
   doubts(
+    'relapses',
+    RESTARTS,
+    UNEXPLAINED,
+    'From 1.5 s after a restart on, one request in four fails for good.',
+  ),
+  doubts('never-writes', RESTARTS, /no write succeeded/, 'Every write is refused from the start.'),
+  doubts('login-damaged', RESTARTS, /users is corrupt/, 'Opening one of the clients reports damaged data.'),
+  doubts(
+    'login-fails',
+    CALM,
+    UNEXPLAINED,
+    'Opening one of the clients ends with an error, although there is no fault.',
+  ),
+  passes('login-refused', CALM, 'One of the clients is refused, and throws `NotApplied` when it is opened.'),
+  doubts(
     'cas-stays-dead',
     RESTARTS,
     /cas did not succeed/,

@@ -1,8 +1,16 @@
 import { inspect, stripVTControlCharacters } from 'node:util';
 import type { Key } from 'knossos-js';
 import type { Call, RunningSystem, StartedWorkload } from '../../client.ts';
-import { EnvironmentError, ExpectedError, Inexcusable, NotApplied, Violation } from '../../errors.ts';
+import {
+  EnvironmentError,
+  ExpectedError,
+  Inexcusable,
+  NotApplied,
+  RoutineError,
+  Violation,
+} from '../../errors.ts';
 import { seeded } from '../../random.ts';
+import { ROUTINE_STATUSES } from '../../record/error-kinds.ts';
 import { isMistake } from '../../support/inspect-error.ts';
 import { deadline } from '../../time.ts';
 import type { Evaluation, Probe } from '../../workload.ts';
@@ -30,8 +38,7 @@ export async function startApplication(
   const random = seeded(run.seed).fork('clients');
   await setUp(definition, run);
   const log = new CallLog();
-  /** The replicas through which each action has succeeded. */
-  const replicasOf = new Map(Object.keys(definition.actions).map((name) => [name, new Set<string>()]));
+  const replicasOf = new Map(Object.keys(definition.actions).map((name) => [name, new Replicas()]));
 
   const perform = async (action: string, { own, all }: Place, call: Call): Promise<unknown> => {
     const { key, signal } = call;
@@ -49,20 +56,23 @@ export async function startApplication(
         return routes.choose(all, own);
       },
     };
-    const replicas = replicasOf.get(action) as Set<string>;
+    const replicas = replicasOf.get(action) as Replicas;
     try {
-      const sharesKey = (): boolean => (definition.callsPerKey ?? 1) > 1 || log.viewFromNow(key)().length > 1;
+      const sharesKey = (): boolean =>
+        ((definition.callsPerKey ?? 1) > 1 || log.viewFromNow(key)().length > 1) &&
+        !replicas.refusesEverything(routes.chosen);
       const result = await resultOfAction(() => definition.actions[action]?.(context), exchanges, sharesKey);
       end('ok', result);
-      if (probe) return { replicas: [...replicas].toSorted(), result };
-      for (const name of routes.chosen) replicas.add(name);
+      if (probe) return { replicas: replicas.working, result };
+      replicas.count(routes.chosen, 'accepted');
       return result;
     } catch (error) {
       if (!isNotApplied(error)) throw error;
       end('fail');
+      if (error instanceof Refused) replicas.count(routes.chosen, 'refused');
       // The user has declared that this refusal is a proper answer, as when a shop has sold out, so the action works.
       if (probe && !(error instanceof Refused) && exchanges.failure === undefined)
-        return { replicas: [...replicas].toSorted(), refused: error.message };
+        return { replicas: replicas.working, refused: error.message };
       throw error;
     }
   };
@@ -120,6 +130,39 @@ export async function startApplication(
   };
 }
 
+/** A replica refuses everything if, judging by the other replicas, the chance of its refusals is below this. */
+const UNLIKELY = 1e-5;
+
+/** Counts how often each replica has accepted and refused one action. */
+class Replicas {
+  readonly #counts = new Map<string, { accepted: number; refused: number }>();
+
+  /** The replicas through which the action has succeeded. */
+  get working(): readonly string[] {
+    return [...this.#counts].flatMap(([name, { accepted }]) => (accepted > 0 ? name : [])).toSorted();
+  }
+
+  count(names: Iterable<string>, outcome: 'accepted' | 'refused'): void {
+    for (const name of names) {
+      const counts = this.#counts.get(name) ?? { accepted: 0, refused: 0 };
+      counts[outcome]++;
+      this.#counts.set(name, counts);
+    }
+  }
+
+  /** Returns whether one of these replicas has only ever refused the action, and too often for that to be chance. */
+  refusesEverything(names: Iterable<string>): boolean {
+    const working = [...this.#counts.values()].filter(({ accepted }) => accepted > 0);
+    const total = (outcome: 'accepted' | 'refused'): number =>
+      working.reduce((sum, one) => sum + one[outcome], 1);
+    const usualShare = total('refused') / (total('refused') + total('accepted'));
+    return [...names].some((name) => {
+      const { accepted = 0, refused = 0 } = this.#counts.get(name) ?? {};
+      return working.length > 0 && accepted === 0 && usualShare ** refused < UNLIKELY;
+    });
+  }
+}
+
 /** The error of an action that has had no effect, because a service responded with a status such as 404 or 409. */
 class Refused extends NotApplied {}
 
@@ -128,11 +171,14 @@ const isNotApplied = (error: unknown): error is Error =>
   error instanceof Error && error.name === 'NotApplied';
 const isViolation = (error: unknown): boolean => error instanceof Error && error.name === 'Violation';
 
-/**
- * Returns whether a healthy system responds with this status from time to time, because of a conflict, a failed
- * precondition, a lock or a rate limit.
- */
-const isRoutine = (status: number): boolean => [409, 412, 423, 425, 429].includes(status);
+const isRoutine = (status: number): boolean => ROUTINE_STATUSES.includes(status);
+
+/** Returns whether a function could not parse a response that it had received in full. No fault excuses that. */
+const isGarbage = (error: unknown, { lastStatus, mayBeCutOff, failure }: Exchanges): boolean =>
+  error instanceof SyntaxError && lastStatus !== undefined && !mayBeCutOff && failure === undefined;
+
+const unparsable = (cause: unknown, { lastAnswers }: Exchanges): Error =>
+  new Inexcusable(`it could not parse the response when ${lastAnswers.at(-1)}`, { cause });
 
 /**
  * Returns the error for a check that failed after it had repeated a request. The check may have relied on the failed
@@ -153,7 +199,7 @@ export async function resultOfAction(
 ): Promise<unknown> {
   const refused = ({ message, status }: StatusError): Error =>
     exchanges.mayHaveWritten || status >= 500
-      ? new ExpectedError(message)
+      ? new (isRoutine(status) ? RoutineError : ExpectedError)(message)
       : new Refused(message, { unexpected: !isRoutine(status) && !sharesKey() });
   let result: unknown;
   try {
@@ -170,7 +216,8 @@ export async function resultOfAction(
       throw exchanges.hasRetried ? afterRetry(seen) : new Violation(seen);
     }
     // An action that ignores the status is likely to stumble over the body of a refusal.
-    throw refusal === undefined ? error : refused(refusal);
+    if (refusal !== undefined) throw refused(refusal);
+    throw isGarbage(error, exchanges) ? unparsable(error, exchanges) : error;
   }
   if (exchanges.refusal !== undefined) throw refused(exchanges.refusal);
   if (!(result instanceof Response)) return result;
@@ -231,7 +278,7 @@ export async function evaluation(
     // A fault may cut off a body, but it does not excuse a check that parses a page such as "not found" as its data.
     else if (error instanceof SyntaxError && isRefusal(exchanges.lastStatus ?? 0))
       throw new Inexcusable(`it ignored the status when ${exchanges.lastAnswers.at(-1)}`, { cause: error });
-    else throw error;
+    else throw isGarbage(error, exchanges) ? unparsable(error, exchanges) : error;
   }
   // A request failed, even if the user's check caught the error. The check did not receive the data that it requested, so
   // its conclusion cannot be trusted.

@@ -13,6 +13,8 @@ export interface Request {
   readonly method: string;
   /** The service and the path, as in `api/orders/k17`. */
   readonly target: string;
+  /** The body, or undefined if it is not known. Different writes to one URL, as with GraphQL, differ only in their bodies. */
+  readonly body?: string | undefined;
 }
 
 const isRead = ({ method }: Request): boolean => /^(GET|HEAD|OPTIONS)$/i.test(method);
@@ -46,19 +48,19 @@ export class Exchanges {
   lastStatus: number | undefined;
   /** False as long as it is certain that the call has not changed anything. */
   mayHaveWritten = false;
-  /** True if a request failed with an error, and was answered when the function repeated it. */
+  /** True if a request failed or was told to try again later, and was answered when the function repeated it. */
   hasRetried = false;
-  /** The error of each request that has failed, and has not been answered since. */
+  /** True if the body of a response may have been cut off without an error. */
+  mayBeCutOff = false;
+  /** The error of each request that has failed or was told to try again later, and has not been answered since. */
   readonly #unanswered = new Map<string, unknown>();
-  /** The first response that said to try again later. The function may have mistaken its body for an answer. */
-  #postponed: StatusError | undefined;
-  readonly #accepted = new Set<string>();
+  readonly #accepted = new Set<string | symbol>();
   #hasWritten = false;
   #refusal: StatusError | undefined;
 
   /** The error of a request that has not been answered. The function lacks some data that it asked for. */
   get failure(): unknown {
-    return this.#unanswered.values().next().value ?? this.#postponed;
+    return this.#unanswered.values().next().value;
   }
 
   /**
@@ -74,11 +76,12 @@ export class Exchanges {
     const id = idOf(request);
     this.note(answer);
     this.lastStatus = status;
-    if (isNoAnswer(request, status)) this.#postponed ??= new StatusError(answer, status);
+    if (isNoAnswer(request, status)) this.#unanswered.set(id, new StatusError(answer, status));
     else if (this.#unanswered.delete(id)) this.hasRetried = true;
-    if (!isRefusal(status)) this.#accepted.add(id);
+    const same = isRead(request) ? id : request.body === undefined ? Symbol() : `${id} ${request.body}`;
+    if (!isRefusal(status)) this.#accepted.add(same);
     if (isRead(request) && this.#hasWritten) return;
-    this.#refusal = this.#accepted.has(id) ? undefined : new StatusError(answer, status);
+    this.#refusal = this.#accepted.has(same) ? undefined : new StatusError(answer, status);
     if (isRead(request)) return;
     this.#hasWritten = true;
     // A proxy responds with 408 or 499 when it stops waiting, whether or not the service goes on with the request.
@@ -129,8 +132,11 @@ function subscribeOnce(): void {
     const { method, path, host, origin = host } = request;
     const sent = { method, target: `${origin}${path}` };
     const status = response?.statusCode;
-    if (status === undefined) owners.get(request)?.failed(sent, error);
-    else if (status >= 200) owners.get(request)?.answered(sent, status, `${idOf(sent)} returned ${status}`);
+    const owner = owners.get(request);
+    if (owner === undefined) return;
+    owner.mayBeCutOff = true;
+    if (status === undefined) owner.failed(sent, error);
+    else if (status >= 200) owner.answered(sent, status, `${idOf(sent)} returned ${status}`);
   };
   for (const name of ['undici:request:create', 'http.client.request.created'])
     subscribe(name, (message) => owners.set((message as Published).request, current.getStore()));

@@ -107,7 +107,12 @@ export function servicesFor(
   };
   const send = async (given: string | URL, init: RequestInit = {}): Promise<Response> => {
     const { host, pathname, search } = new URL(given);
-    const request = { method: init.method ?? 'GET', target: `${host}${pathname}${search}` };
+    const sent = init.body ?? '';
+    const request = {
+      method: init.method ?? 'GET',
+      target: `${host}${pathname}${search}`,
+      body: typeof sent === 'string' || sent instanceof URLSearchParams ? String(sent) : undefined,
+    };
     const stop = init.signal ? AbortSignal.any([signal, init.signal]) : signal;
     let response, body, mayBeDone;
     try {
@@ -119,6 +124,7 @@ export function servicesFor(
       throw error;
     }
     const { status, statusText, headers } = response;
+    exchanges.mayBeCutOff ||= !headers.has('content-length') && !headers.has('transfer-encoding');
     const text = quote(Buffer.from(body).toString('utf8', 0, 4 * MAX_QUOTE));
     const answer = `${request.method} ${request.target} returned ${status} ${text}`.trimEnd();
     if (status >= 500) {
@@ -149,7 +155,7 @@ export function servicesFor(
     exec,
     address(name, port) {
       // Labrys cannot see what the user's own driver does with the address.
-      exchanges.mayHaveWritten = true;
+      exchanges.mayHaveWritten = exchanges.mayBeCutOff = true;
       return address(name, port);
     },
     signal,

@@ -60,7 +60,7 @@ test('the final phase repeats a driver for a minute at each node, and then a che
   const selected = { first: undefined, drivers: ['serial_driver_a'], checks: ['finally_a', 'finally_b'] };
   const drivers = new Drivers(selected, 1, Infinity);
   for (const type of ['invoke', 'ok'] as const) drivers.observe({ process: 0, type, f: 'serial_driver_a' });
-  const final = finalCommands(selected, drivers, (check) => check === 'finally_a');
+  const final = finalCommands(selected, drivers, [], (check) => check === 'finally_a');
   const lastCalls: Record<string, number> = {};
   for (let second = 0, next; next !== 'done';) {
     next = final.next({ process: 0, node: 'n1', time: second * 1e9, random: seeded(1) });

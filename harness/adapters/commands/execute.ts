@@ -1,5 +1,6 @@
 import { addAbortListener } from 'node:events';
 import type { ExitStatus, StartedProgram } from '../../runtime.ts';
+import { ROUTINE_STATUSES } from '../../record/error-kinds.ts';
 import { errorLine } from '../../support/inspect-error.ts';
 import { exitDescription, excerptOf, SEARCHED_LINES } from '../../support/last-output.ts';
 import type { Time } from '../../time.ts';
@@ -95,7 +96,7 @@ const UNREACHABLE = new RegExp(
     /connection (refused|reset|timed out|aborted)|\bE(CONNREFUSED|CONNRESET|NOTFOUND|HOSTUNREACH|TIMEDOUT)\b/,
     /could not resolve host|failed to connect|no route to host|closed (the )?connection|socket hang up|other side closed/,
     /\bcurl: \((6|7|18|28|52|55|56)\)|read timed out/,
-    /(returned error:|HTTP Error|HTTP\/[\d.]+|\bstatus( code)?:?) (5\d\d|408|409|429)\b|\b5\d\d Server Error/,
+    /(returned error:|HTTP Error|HTTP\/[\d.]+|\bstatus( code)?:?) (5\d\d|408|409|423|425|429)\b|\b5\d\d Server Error/,
     /service unavailable|bad gateway|gateway time-?out|too many requests/,
   ]
     .map(({ source }) => source)
@@ -104,7 +105,17 @@ const UNREACHABLE = new RegExp(
 );
 /** Matches the many other ways in which a driver command may say that one of its requests did not succeed. */
 const FAILED_REQUEST =
-  /connect|time(d |-)?out|deadline|unavailable|unreachable|refused|broken pipe|socket|\bEOF\b|\bno (reply|response|answer)|\bcurl: \(|HTTP ?Error|shutting down|starting up|try again|\b(got|returned|answered|HTTP|code) (000|50[0234]|409|429)\b/i;
+  /connect(?!ed)|(dis|not |n’t |n't )connected|time(d |-)?out|deadline|unavailable|unreachable|refused|broken pipe|socket|\bEOF\b|\bno (reply|response|answer)|\bcurl: \(|HTTP ?Error|shutting down|starting up|try again|\b(got|returned|answered|HTTP|code) (000|50[0234]|409|423|425|429)\b/i;
+
+/** Matches the messages of a program that received a status that is normal for a healthy system. */
+const ROUTINE = new RegExp(
+  `(returned error:|HTTP Error|HTTP/[\\d.]+|\\b(status( code)?:?|got|returned|answered|HTTP|code)) (${ROUTINE_STATUSES.join('|')})\\b|too many requests`,
+  'i',
+);
+
+/** Returns whether a command gave up only because of a status such as 409 or 429. */
+export const isRoutine = ({ lastWords }: Ending): boolean =>
+  lastWords.some((words) => lastMessage(words).some((line) => ROUTINE.test(line.slice(0, 1000))));
 
 const isUnreachable = (line: string): boolean => UNREACHABLE.test(line.slice(0, 1000));
 

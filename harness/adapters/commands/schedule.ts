@@ -111,21 +111,30 @@ export class Drivers implements OperationGenerator<Operations> {
 /** How many executions in a row show that a driver command works again. */
 const STREAK = 3;
 
-/** The input of the final execution of a check, which is not repeated if it fails. */
-export const LAST_ATTEMPT = 'last attempt';
+/** The input of a check in the final phase. */
+export interface FinalCheck {
+  /** The node that the check must use. */
+  readonly via?: string | undefined;
+  /** True if the check is not repeated if it fails. */
+  readonly isLast?: true | undefined;
+}
 
 /**
  * Returns the generator for the final phase, which runs one command at a time. It repeats the driver commands until
- * they work again, and then runs each of the template's checks. A check is repeated for a while if `mayPassLater`
+ * they work again, and then runs each of the template's checks at each of the `nodes`. An `eventually_` command runs only once,
+ * because it may change data. A check is repeated for a while if `mayPassLater`
  * returns true after it has ended.
  */
 export function finalCommands(
   { checks }: SelectedCommands,
   drivers: Drivers,
+  nodes: readonly string[],
   mayPassLater: (check: string) => boolean,
 ): OperationGenerator<Operations> {
   const steps = new Map([...drivers.repeatable].map((name) => [name, [name]]));
-  const left = [...checks];
+  const left = checks.flatMap((f): readonly { f: string; via?: string }[] =>
+    nodes.length < 2 || roleOf(f) === 'eventually' ? [{ f }] : nodes.map((via) => ({ f, via })),
+  );
   let [now, dueAt] = [0, 0];
   /** The time at which the current check first ran. */
   let began: number | undefined;
@@ -136,10 +145,11 @@ export function finalCommands(
       next({ time }) {
         now = time;
         if (time < dueAt) return 'wait';
-        if (left.length === 0) return 'done';
+        if (left[0] === undefined) return 'done';
+        const { f, via } = left[0];
         dueAt = Infinity;
         isLast = time - (began ??= time) >= PATIENCE_NS;
-        return { f: left[0], value: isLast ? LAST_ATTEMPT : undefined } as Next;
+        return { f, value: isLast || via ? { via, isLast: isLast || undefined } : undefined } as Next;
       },
       observe({ type, f }) {
         if (type === 'invoke') return;

@@ -1,13 +1,14 @@
 import type { Call, Client, ClientBinding, ProgramSupport, StartedWorkload } from '../../client.ts';
-import { EnvironmentError, ExpectedError, Inexcusable } from '../../errors.ts';
+import { EnvironmentError, ExpectedError, Inexcusable, RoutineError } from '../../errors.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { seeded } from '../../random.ts';
-import { lastOutputLines } from '../../support/last-output.ts';
+import { soundsLikeDamage } from '../../record/error-kinds.ts';
+import { excerptOf, lastOutputLines } from '../../support/last-output.ts';
 import type { System } from '../../system.ts';
 import { COMMANDS, type Evaluation, type Probe, type Property } from '../../workload.ts';
 import type { ProbeOutput } from '../recovery.ts';
-import { meaningOf, reportsProblem, untilEnded, type Meaning } from './execute.ts';
-import { Drivers, finalCommands, isDriver, LAST_ATTEMPT, roleOf, selectCommands } from './schedule.ts';
+import { isRoutine, meaningOf, reportsProblem, untilEnded, type Meaning } from './execute.ts';
+import { Drivers, finalCommands, isDriver, roleOf, selectCommands, type FinalCheck } from './schedule.ts';
 import {
   commandsIn,
   containerTemplate,
@@ -57,6 +58,8 @@ async function startCommands(run: CommandsRun, folder: string | undefined): Prom
   if (selection.first !== undefined) await executions.first(selection.first);
   const names = [...selection.drivers, ...selection.checks];
   let drivers: Drivers;
+  /** The nodes to which the commands can be directed. A command in a container chooses its own. */
+  let served: readonly string[] = [];
   const owned = resources.move();
   return {
     properties: selection.checks.map((name): Property => ({
@@ -70,12 +73,14 @@ async function startCommands(run: CommandsRun, folder: string | undefined): Prom
     },
     final() {
       executions.isFinalPhase = true;
-      return finalCommands(selection, drivers, (check) => executions.mayPassLater(check));
+      return finalCommands(selection, drivers, served, (check) => executions.mayPassLater(check));
     },
-    open: async ({ node }) =>
-      Object.fromEntries(
+    async open({ node, nodes }) {
+      if (folder !== undefined) served = nodes.map(({ name }) => name);
+      return Object.fromEntries(
         names.map((name) => [name, (call: Call) => executions.operation(name, folder && node.name, call)]),
-      ) as Client<never>,
+      ) as Client<never>;
+    },
     [Symbol.asyncDispose]: () => owned.disposeAsync(),
   };
 }
@@ -153,7 +158,8 @@ class Executions implements AsyncDisposable {
     if (roleOf(name) === 'finally' && this.#killed !== undefined)
       throw new ExpectedError(`was not run, because ${this.#killed} did not exit on its own`);
     const probe = isDriver(name) ? (value as Probe | undefined) : undefined;
-    const node = probe?.via ?? own;
+    const { via, isLast } = (value ?? {}) as Partial<FinalCheck>;
+    const node = via ?? own;
     const { kind, what, brief, lastLines, isDoubtful, ending } = await this.#execute(
       name,
       { node, key: key as string | undefined },
@@ -170,10 +176,10 @@ class Executions implements AsyncDisposable {
     }
     // If an `eventually_` command cannot reach a service until the end, that counts as a failed check, because the
     // purpose of these commands is to verify that the system is available again after the faults.
-    const staysAway = kind === 'unreachable' && roleOf(name) === 'eventually' && value === LAST_ATTEMPT;
+    const staysAway = kind === 'unreachable' && roleOf(name) === 'eventually' && isLast;
     if (!isDriver(name) && (kind === 'failed' || staysAway))
       return {
-        violated: `it ${what}`,
+        violated: via === undefined ? `it ${what}` : `at ${via}, it ${what}`,
         lastLines,
         ...(isDoubtful && roleOf(name) !== 'eventually' && { isDoubtful }),
       };
@@ -181,12 +187,18 @@ class Executions implements AsyncDisposable {
     // that the result shows its output.
     const isProblem =
       kind === 'failed' && reportsProblem(ending, (line) => this.#usualLines.has(withoutNumbers(line)));
-    const isExpected = this.#run.hadFaults() && kind !== 'late' && kind !== 'broken' && !isProblem;
+    const mayBeRequest = kind !== 'late' && kind !== 'broken' && !isProblem;
+    const isNormal = mayBeRequest && isRoutine(ending);
+    const isExpected = isNormal || (mayBeRequest && this.#run.hadFaults());
     if (!signal.aborted && !isExpected && !this.#reported.has(name)) {
       this.#reported.add(name);
       this.#run.recordFailure(`${name} ${brief}`, lastLines);
     }
-    throw isProblem || (kind === 'broken' && !isDoubtful) ? new Inexcusable(what) : new ExpectedError(what);
+    if (isProblem || (kind === 'broken' && !isDoubtful)) throw new Inexcusable(what);
+    // The response that made a command give up may say more than the command's own last words.
+    const damage = ending.lines.find(soundsLikeDamage);
+    if (damage !== undefined) throw new ExpectedError(`${brief}: ${excerptOf([damage])[0]}`);
+    throw new (isNormal ? RoutineError : ExpectedError)(what);
   }
 
   /**

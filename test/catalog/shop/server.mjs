@@ -60,6 +60,8 @@ function api() {
     if (behavior === 'one-stays-read-only' && name === 'api2' && isBack())
       return [500, 'the connection is read-only'];
     if (behavior === 'stays-locked' && isBack()) return [409, 'the table is locked'];
+    if (behavior === 'half-forbidden' && isBack() && writes % 2 === 0) return [403, 'not allowed'];
+    if (behavior === 'one-has-no-route' && name === 'api2') return [404, 'no such route'];
     if (behavior === 'no-route') return [404, 'no such route'];
     if (behavior === 'loses-sessions' && writes % 5 === 0) return [401, 'who are you?'];
     if (behavior === 'keys-in-memory')
@@ -78,6 +80,9 @@ function api() {
 
   async function find(key) {
     const [status, row] = await ask('get', key);
+    if (behavior === 'reads-stay-flaky' && isBack() && ++requests % 3 === 0)
+      return [500, 'a stale connection'];
+    if (behavior === 'garbles' && isBack(1000)) return [200];
     const idleMs = performance.now() - lastWrite;
     if (behavior === 'hides-old-orders' && row.newer > 10) return [404, 'no such order'];
     if (behavior === 'hides-when-idle' && idleMs > 1000 && idleMs < 2000) return [404, 'no such order'];
@@ -90,6 +95,9 @@ function api() {
     const [, busy] = /^rests-(\d+)$/.exec(behavior) ?? [];
     if (busy && isBack(3000)) return [Number(busy), 'try again later'];
     if (behavior === 'limits-rate' && ++requests % 4 === 0) return [429, 'slow down'];
+    // The first call with a key places an order, and the second one pays for it.
+    if (resource === 'rpc' && !seen.has(key)) return (seen.add(key), await ask('insert', key));
+    if (resource === 'rpc') return ++requests % 5 === 0 ? [409, 'a conflict'] : await ask('charge', key);
     if (resource === 'count')
       return behavior === 'one-miscounts' && name === 'api2' ? [200, 0] : await ask('count');
     if (resource === 'payments')

@@ -100,6 +100,21 @@ export default defineSystem({
         },
       },
     }),
+    application({
+      name: 'calls',
+      actions: {
+        async checkout({ key, node, fetch }) {
+          for (const body of ['order', 'pay'])
+            await fetch(`http://${node}/rpc/${key}`, { method: 'POST', body });
+        },
+      },
+      invariants: {
+        'a confirmed checkout has taken both steps': {
+          forEachKey: true,
+          always: async (context) => !context.acknowledged || (await rowOf(find(context))).charges === 2,
+        },
+      },
+    }),
     // The name of a workload has no meaning, even if it is the one that tests with scripts have.
     application({ name: 'commands', actions: { order }, invariants: charged }),
   ],

@@ -84,6 +84,9 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       if (trouble === 'forbidden-error' && isRecovering) throw new Error('assertion failed');
       if (trouble === 'cas-stays-dead' && wasRestarted && f === 'cas') throw new NotApplied('unavailable');
       if (trouble === 'node-stays-dead' && wasRestarted && id === 'n3') throw new NotApplied('unavailable');
+      if (trouble === 'relapses' && wasRestarted && upMs() > 1500 && random.below(4) === 0)
+        throw new Error('internal error');
+      if (trouble === 'never-writes' && f !== 'read') throw new NotApplied('the store is read-only');
       if (isUnlucky && f === 'read') throw new Error('checksum mismatch');
       const isIdle = wasRestarted && id === 'n3' && trouble?.endsWith('-gives-up');
       if (f === 'take' && (isIdle || (trouble === 'standby' && id !== (wasRestarted ? 'n3' : 'n2'))))

@@ -1,5 +1,5 @@
 /** The troubled store as a system for `labrys test`. docs/reference/catalog.md explains the option `trouble`. */
-import { Violation, type Call, type ClientBinding } from 'labrys';
+import { NotApplied, Violation, type Call, type ClientBinding } from 'labrys';
 import { kitClient, kitSystem } from 'labrys/kit/system';
 import jobs from 'labrys/workloads/jobs';
 import queue from 'labrys/workloads/queue';
@@ -11,6 +11,10 @@ import protocol from './node.ts';
 const strict = (binding: ClientBinding, names: readonly string[]): ClientBinding => ({
   ...binding,
   async open(connection) {
+    const trouble = connection.process === 0 && connection.settings.options['trouble'];
+    if (trouble === 'login-damaged') throw new Error('the table of users is corrupt');
+    if (trouble === 'login-fails') throw new Error('internal error');
+    if (trouble === 'login-refused') throw new NotApplied('there are too many clients');
     const client = await binding.open(connection);
     const ask = async (f: string, call: Call): Promise<unknown> =>
       await client[f]?.(call).catch((error: Error) => {
