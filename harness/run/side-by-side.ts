@@ -2,8 +2,9 @@
 import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Plan } from '../record/plan.ts';
-import { LIGHT } from '../plan/swarm/kinds.ts';
 
+/** A test is light if it runs at most this many operations per second. */
+export const LIGHT_RATE = 50;
 /** The number of CPU cores that a test with a heavy load may need. On a machine with fewer than twice as many, it runs alone. */
 export const HEAVY_PROCESSORS = 4;
 /** Light tests are added until they would use this share of the cores. The rest is for restarts, checks and reports. */
@@ -53,4 +54,4 @@ export function runsOnThisMachine({ runtime }: Pick<Plan, 'runtime'>): boolean {
   return runtime === 'local' || (runtime === 'docker' && isEngineHere);
 }
 
-export const hasLightLoad = ({ phases }: Plan): boolean => (phases[0]?.perSecond ?? Infinity) <= LIGHT.rate;
+export const hasLightLoad = ({ phases }: Plan): boolean => (phases[0]?.perSecond ?? Infinity) <= LIGHT_RATE;

@@ -3,6 +3,7 @@ import { application, kit, oneServer, programs, realCluster } from '../../harnes
 import { roleOf, stepsOf, type SwarmStep, type SwarmRole } from '../../harness/plan/swarm/role.ts';
 import { shapeOf, type SwarmKind } from '../../harness/plan/swarm/swarm-kind.ts';
 import { TIME_MS } from '../../harness/plan/test-options.ts';
+import { HEAVY_PROCESSORS, LIGHT_RATE } from '../../harness/run/side-by-side.ts';
 
 /** The number of slots for which the order of tests is shown. It includes the first two heavy tests of a simulation. */
 const SHOWN_SLOTS = { simulated: 50, real: TIME_MS.realSwarm / TIME_MS.test };
@@ -68,6 +69,8 @@ With \`--nemesis swarm\`, Labrys runs a series of different tests, and stops at 
 
 A test lasts about ${SIMULATED_TEST_MS / 1000} s in the simulation and ${TIME_MS.test / 1000} s on real nodes, so \`--time\` determines the number of tests. Without it, \`labrys test\` runs ${SHOWN_SLOTS.real} tests on real nodes, and a simulated swarm ends after a fixed amount of work. The seed determines all tests, and each of them prints a command that reproduces it alone.
 
+On real nodes, a test stops as soon as a violation is certain, and the swarm goes on after a violation that is [listed as known](../how-to/nightly.md#known-violations). Light tests, which run at most ${LIGHT_RATE} operations per second, run side by side on \`local\` and \`docker\` as far as the measured use of the processor and the memory allows. Any other test reserves ${HEAVY_PROCESSORS} cores, so it runs alone on a small machine. The tests that a seed plans do not depend on the number of cores.
+
 Each test chooses a workload and [the settings that the system lets it vary](../how-to/a-system.md#what-a-swarm-varies). It also chooses its size from the tables below. Options on the command line take precedence, and a real product whose size is part of its design keeps that size. The tables use these terms:
 
 | Faults | Meaning |
@@ -90,6 +93,6 @@ Every test injects all the common faults, such as kills and pauses, and a random
 
 ## ${application.title}
 
-The swarm is a single test. By default, it lasts ${(application.defaults?.(100).time ?? 0) / 100_000} s for each service, and at least ${(application.defaults?.(1).time ?? 0) / 1000} s. It injects short faults one at a time, and begins by killing each service and dropping replies on each link. The other common faults and a random selection of the rest follow.
+The swarm is a single test. By default, it lasts ${(application.defaults?.(100).time ?? 0) / 100_000} s for each service, and at least ${(application.defaults?.(1).time ?? 0) / 1000} s. It injects short faults one at a time, and begins by killing each service and dropping replies on each link. The other common faults and a random selection of the rest follow. If the time is up before each service has been killed and each link disrupted, the test goes on until they have.
 `;
 }

@@ -91,12 +91,6 @@ export const programs: SwarmKind = {
   drawFaults: drawByRole,
 };
 
-/**
- * A light test on real nodes runs at most `rate` operations per second. Operations are expensive and faults are cheap,
- * so a light mix injects its faults at short intervals.
- */
-export const LIGHT = { rate: 40, intervalsMs: [1000, 2000] } as const;
-
 const REAL: Shape = { nodes: [3, 3, 5], clients: anyClients };
 
 /** A real cluster has time for only about ten tests, which therefore include a whole tour and several mixes. */
@@ -106,7 +100,6 @@ export const realCluster: SwarmKind = {
   opening: [],
   cycle: ['any', 'mix', 'tour', 'scenario', 'mix', 'tour', 'scenario', 'tour', 'mix', 'tour'],
   any: { scenario: 0.65, tour: 0 },
-  fullRateEvery: 4,
   tourPart: (index) => ({ part: index % 4, parts: 4 }),
   // A real system takes seconds to replace a leader or to give up on a connection.
   shapes: { other: REAL, tour: { ...REAL, intervalsMs: () => [1000, 2000, 4000] } },
