@@ -2,6 +2,7 @@ import type { Config } from '../config.ts';
 import { type Diagnosis, type Leftover } from '../runtime.ts';
 import { allFaults, supportOf, type Support } from '../plan/fault-support.ts';
 import { allMaintenance, allRuntimes } from '../plan/select-runtime.ts';
+import { waitingFor } from '../support/waiting.ts';
 import { findLeftovers } from './clean.ts';
 
 /** Maps the name of each fault to whether it is supported. */
@@ -20,8 +21,10 @@ export interface Findings {
 /** Tests which runtimes and faults work on this machine, and on the machines in the configuration. */
 export async function diagnose(config: Config): Promise<Findings> {
   const runtimes: Record<string, readonly Diagnosis[]> = {};
-  for (const { name, maintenance } of await allMaintenance(config))
+  for (const { name, maintenance } of await allMaintenance(config)) {
+    using _ = waitingFor(`the checks of the runtime ${name}`);
     runtimes[name] = await maintenance.diagnose();
+  }
   const faults = await supportByRuntime(runtimes, config);
   const { found, unseen } = await findLeftovers(config);
   return { runtimes, faults, leftovers: found.map(({ what, run, inUse }) => ({ what, run, inUse })), unseen };

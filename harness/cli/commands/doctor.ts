@@ -4,13 +4,17 @@ import { readConfig } from '../../plan/load-config.ts';
 import { printOut } from '../../support/output.ts';
 import { command } from '../../support/hints.ts';
 import { diagnose, type Faults, type Findings } from '../../run/diagnose.ts';
+import { openProgressView } from '../progress-view.ts';
 
 /**
  * Implements `labrys doctor`, which tests which runtimes and faults work on this machine. For any that do not, it says
  * what to install.
  */
 export async function doctor(options: { json?: boolean; config?: string }): Promise<number> {
-  const findings = await diagnose(await readConfig(options.config));
+  const config = await readConfig(options.config);
+  await using view = await openProgressView({ quiet: options.json ?? false });
+  const findings = await diagnose(config);
+  view.clear();
   printOut(options.json ? `${JSON.stringify(findings)}\n` : describeFindings(findings));
   return 0;
 }
