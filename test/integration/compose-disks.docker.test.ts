@@ -1,4 +1,4 @@
-import { globSync, readFileSync, writeFileSync } from 'node:fs';
+import { chownSync, globSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { dockerMaintenance } from '../../harness/provision/docker/maintenance.ts';
@@ -51,4 +51,25 @@ describe.skipIf(missing)(unless(missing, 'a power failure of a compose service')
     },
     300_000,
   );
+
+  test('an empty directory keeps its owner and its mode on the fault-injecting disk', async () => {
+    using folder = scratch();
+    for (const name of ['data', 'twin']) {
+      mkdirSync(join(folder.path, name), { mode: 0o700 });
+      if (process.getuid?.() === 0) chownSync(join(folder.path, name), 1234, 1234);
+    }
+    // The twin is read-only, so it is not moved to the disk. The service prints both directories and then fails.
+    const service = {
+      build: join(import.meta.dirname, '../../docker/products/redis'),
+      command: ['sh', '-c', 'stat -c "rights %u:%g:%a" /data /twin; exit 1'],
+      expose: [6379],
+      volumes: ['./data:/data', './twin:/twin:ro'],
+    };
+    const file = join(folder.path, 'compose.yml');
+    writeFileSync(file, JSON.stringify({ services: { redis: service } }));
+    const options = '--client redis --nemesis power-failure --results'.split(' ');
+    const { stdout, stderr } = await labrys('test', file, ...options, folder.path);
+    expect(stderr).toContain('disk faults affect /data in redis');
+    expect(stdout).toMatch(/│ (rights \d+:\d+:700)\s+│ \1/);
+  }, 300_000);
 });

@@ -76,6 +76,18 @@ export async function copyFiles(
   return new Map(paths.map((path, i) => [path, `${volume}/${i}`]));
 }
 
+/** Gives the path `to` the owner and the mode of the path `from`. Both are paths on the engine's machine. */
+export async function copyPermissions(
+  machine: ContainerAgent,
+  from: string,
+  to: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const root = `/proc/${await machine.enginePid()}/root`;
+  const script = 'chown --reference="$1" "$2" && chmod --reference="$1" "$2"';
+  await run(machine, ['sh', '-c', script, 'permissions', root + from, root + to], signal);
+}
+
 /**
  * Returns true if another file system is mounted inside a directory. The engine may then see other files there, even
  * though it sees the same directory.

@@ -7,13 +7,15 @@
  * are left behind.
  */
 import type Docker from 'dockerode';
+import { existsSync } from 'node:fs';
 import type { ClusterSpec, NodeDisk } from '../../../runtime.ts';
 import { eachOf } from '../../cluster.ts';
 import { diskDataIn, mountDisk } from '../../disk.ts';
 import { encode } from '../../processes.ts';
 import type { ContainerAgent } from '../agent/agent.ts';
+import { copyPermissions } from './copy-files.ts';
 import { imageVolumes } from './image-volumes.ts';
-import { escaped, type Model, type Mount, type ComposeService } from './model.ts';
+import { escaped, unescaped, type Model, type Mount, type ComposeService } from './model.ts';
 import { emptyCopies, type Copies } from './mounts.ts';
 
 /**
@@ -49,6 +51,7 @@ export interface DisksRequest extends Pick<ClusterSpec, 'nodes' | 'log'> {
   readonly labels: Readonly<Record<string, string>>;
   readonly machine: ContainerAgent;
   readonly copies: Copies;
+  readonly signal: AbortSignal;
 }
 
 export interface ProjectDisks {
@@ -65,11 +68,12 @@ export async function mountDisks(
   request: DisksRequest,
   resources: AsyncDisposableStack,
 ): Promise<ProjectDisks> {
-  const { docker, copy, labels, machine, nodes, log } = request;
+  const { docker, copy, labels, machine, nodes, log, signal } = request;
   const container = { id: '', pid: await machine.enginePid(), started: 0 };
   const [mounts, data] = await eachOf(volumeNames(copy.name), (name) => docker.getVolume(name).inspect());
   const makeFolder = (path: string) => machine.agent.request('make-folder', container.pid, encode(path));
   const emptyFolders = emptyCopies(request.copies);
+  const existing = [...request.copies].flatMap(([path, to]) => (existsSync(unescaped(path)) ? to : []));
   const disks = await eachOf(nodes, async (name) => {
     const folders = { hold: `${mounts?.Mountpoint}/${name}`, data: `${data?.Mountpoint}/${name}` };
     await eachOf(Object.values(folders), makeFolder);
@@ -78,7 +82,13 @@ export async function mountDisks(
       mount: { ...mount, type: 'volume', source: `${name}-labrys-disk-${i}` },
       folder: `${diskDataIn(folders)}/${i}`,
     }));
-    await eachOf(volumes, ({ folder }) => makeFolder(folder));
+    await eachOf(volumes, async ({ mount, folder }) => {
+      await makeFolder(folder);
+      const replaced = copy.services[name]?.volumes?.find(({ target }) => target === mount.target);
+      // A server that does not run as root may insist on owning its data directory, as PostgreSQL does.
+      if (replaced?.source !== undefined && existing.includes(replaced.source))
+        await copyPermissions(machine, replaced.source, folder, signal);
+    });
     const targets = volumes.map(({ mount }) => mount.target).join(', ');
     if (targets) log({ progress: `disk faults affect ${targets} in ${name}` });
     return { name, disk, volumes };

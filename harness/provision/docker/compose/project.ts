@@ -194,7 +194,7 @@ async function findSandboxes(
     if (releases?.old.services[name]?.volumes?.length === 0)
       log({ progress: `${name} has no volume, so an upgrade discards the files it has written` });
   const disks = failingDisks
-    ? await mountDisks({ docker, copy, copies, labels, machine, nodes: spec.nodes, log }, resources)
+    ? await mountDisks({ docker, copy, copies, labels, machine, nodes: spec.nodes, log, signal }, resources)
     : undefined;
   const holders = new Set(linked.map(holderOf));
   const writers = Object.keys(copy.services).filter((name) => !holders.has(name));
