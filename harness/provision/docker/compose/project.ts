@@ -75,6 +75,8 @@ const JOB_TIMEOUT_MS = 60_000;
 const LAST_REQUESTS_MS = 1000;
 /** Matches the errors of Docker and Podman when all the subnets that they would choose are in use or have a route. */
 const NO_SUBNET = /non-overlapping IPv4 address pool|fully subnetted|could not find free subnet/;
+/** Matches the errors of Podman when a service has a limit for which the engine has no control group. */
+const NO_CONTROLLER = /open `(memory|cpu|pids)\.[\w.]+` for writing|controller `\w+` is not available/;
 
 /** A Compose project that has been parsed, together with the role that each service has in the test. */
 export interface Project {
@@ -430,7 +432,9 @@ async function startFailure(
       ? 'The file specifies a fixed subnet or fixed addresses, which only one network can use at a time. Remove the other network, or remove `ipam` and `ipv4_address`.'
       : /user specified IP|configured subnet/i.test(message)
         ? 'Give the network a subnet under `ipam` that contains the fixed addresses, or remove `ipv4_address` and `ipv6_address`.'
-        : 'Check whether `docker compose up` can start it.',
+        : NO_CONTROLLER.test(message)
+          ? 'The engine cannot enforce a resource limit of the file, such as `mem_limit` or `cpus`. Give the engine that control group, or remove the limit for the test.'
+          : 'Check whether `docker compose up` can start it.',
   });
 }
 
