@@ -1,5 +1,7 @@
 /** The part of `npm run platforms` that is short enough for every run of the test suite. */
-import { chmodSync } from 'node:fs';
+import { execa } from 'execa';
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import {
   findTestEnvironment,
@@ -24,4 +26,32 @@ test.skipIf(missing).concurrent.each<[keyof typeof platforms, readonly EngineChe
       await expect(checkEngine(check, place, results.path)).resolves.toBeUndefined();
   },
   1_200_000,
+);
+
+test.skipIf(missing)(
+  unless(missing, 'a directory that only the engine can see keeps its files in a test with disk faults'),
+  async () => {
+    using results = scratch();
+    chmodSync(results.path, 0o777);
+    // Labrys runs in a container, in which this path does not exist.
+    const settings = join(results.path, 'settings');
+    mkdirSync(settings);
+    writeFileSync(join(settings, 'file'), 'intact\n');
+    const redis = {
+      image: 'debian:bookworm-slim',
+      command: ['sh', '-c', 'cat /settings/file; exit 1'],
+      expose: [6379],
+      volumes: [`${settings}:/settings`],
+    };
+    writeFileSync(join(results.path, 'compose.yml'), JSON.stringify({ services: { redis } }));
+    await using place = await platforms.container.open(results.path);
+    const [program = '', ...words] = place.enter;
+    const line = `node harness/cli/bin.js test ${place.results}/compose.yml --client redis --nemesis power-failure --results ${place.results}`;
+    const { stdout } = await execa(program, [...words, ...line.split(' ')], {
+      reject: false,
+      stdin: 'ignore',
+    });
+    expect(stdout).toContain('│ intact');
+  },
+  300_000,
 );

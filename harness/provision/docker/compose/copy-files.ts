@@ -76,6 +76,23 @@ export async function copyFiles(
   return new Map(paths.map((path, i) => [path, `${volume}/${i}`]));
 }
 
+/**
+ * Returns the copies that are empty directories. It looks at the copies themselves, because an original may exist only on
+ * the engine's machine, or may be readable only by the engine.
+ */
+export async function emptyCopies(
+  machine: ContainerAgent,
+  copies: Copies,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  if (copies.size === 0) return [];
+  const root = `/proc/${await machine.enginePid()}/root`;
+  const paths = [...copies.values()];
+  const find = ['find', ...paths.map((path) => root + path), ...'-maxdepth 0 -type d -empty'.split(' ')];
+  const found = (await run(machine, find, signal)).split('\n');
+  return paths.filter((path) => found.includes(root + path));
+}
+
 /** Gives the path `to` the owner and the mode of the path `from`. Both are paths on the engine's machine. */
 export async function copyPermissions(
   machine: ContainerAgent,
@@ -102,20 +119,24 @@ function hasMountsBelow(path: string): boolean {
   return lines.some((line) => line.split(' ')[4]?.startsWith(`${written}/`));
 }
 
-/** Runs a command in the agent's container, and rejects with its error output if it fails. */
+/** Runs a command in the agent's container and returns its output. If it fails, rejects with its error output. */
 async function run(
   machine: ContainerAgent,
   command: readonly string[],
   signal: AbortSignal,
   input?: Readable,
-): Promise<void> {
+): Promise<string> {
   const program = await machine.start(command);
   using _ = addAbortListener(signal, () => program.close());
   input?.on('error', () => program.close()).pipe(program.stdin);
-  program.stdout.resume();
-  const [errors, code] = await Promise.all([text(program.stderr), program.ended]);
+  const [output, errors, code] = await Promise.all([
+    text(program.stdout),
+    text(program.stderr),
+    program.ended,
+  ]);
   program.close();
   if (code !== 0) throw new Error(errors.trim().split('\n')[0] || `${command[0]} was interrupted`);
+  return output;
 }
 
 /** Sends a file or a directory to the agent's container, where it gets the given name. */

@@ -13,10 +13,10 @@ import { eachOf } from '../../cluster.ts';
 import { diskDataIn, mountDisk } from '../../disk.ts';
 import { encode } from '../../processes.ts';
 import type { ContainerAgent } from '../agent/agent.ts';
-import { copyPermissions } from './copy-files.ts';
+import { copyPermissions, emptyCopies } from './copy-files.ts';
 import { imageVolumes } from './image-volumes.ts';
 import { escaped, unescaped, type Model, type Mount, type ComposeService } from './model.ts';
-import { emptyCopies, type Copies } from './mounts.ts';
+import type { Copies } from './mounts.ts';
 
 /**
  * Where the agent's container mounts the two volumes of the fault-injecting disks. One volume holds the disks' mount
@@ -72,7 +72,7 @@ export async function mountDisks(
   const container = { id: '', pid: await machine.enginePid(), started: 0 };
   const [mounts, data] = await eachOf(volumeNames(copy.name), (name) => docker.getVolume(name).inspect());
   const makeFolder = (path: string) => machine.agent.request('make-folder', container.pid, encode(path));
-  const emptyFolders = emptyCopies(request.copies);
+  const emptyFolders = await emptyCopies(machine, request.copies, signal);
   const existing = [...request.copies].flatMap(([path, to]) => (existsSync(unescaped(path)) ? to : []));
   const disks = await eachOf(nodes, async (name) => {
     const folders = { hold: `${mounts?.Mountpoint}/${name}`, data: `${data?.Mountpoint}/${name}` };

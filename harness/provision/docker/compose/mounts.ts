@@ -1,5 +1,5 @@
 /** Rewrites bind mounts so that a test's containers cannot modify the user's files. */
-import { existsSync, lstatSync, readdirSync, readlinkSync, realpathSync, statSync } from 'node:fs';
+import { existsSync, lstatSync, readlinkSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { escaped, unescaped, type Model, type Mount } from './model.ts';
 
@@ -60,21 +60,6 @@ export function pathsToCopy(model: Model, shared: ReadonlySet<string>): readonly
     read_only && shared.has(path) && !BELOW_RUN.test(source) ? [] : path,
   );
   return [...new Set(paths)].filter((path) => !paths.some((other) => other !== path && isBelow(path, other)));
-}
-
-/**
- * A test works on copies of the project's bind-mounted paths. This function returns the copies that are empty
- * directories, which is the case if the original is empty or does not exist.
- */
-export function emptyCopies(copies: Copies): readonly string[] {
-  const isEmpty = (path: string): boolean => {
-    try {
-      return readdirSync(path).length === 0;
-    } catch (error) {
-      return (error as NodeJS.ErrnoException).code === 'ENOENT';
-    }
-  };
-  return [...copies].flatMap(([original, copy]) => (isEmpty(unescaped(original)) ? [copy] : []));
 }
 
 /** Returns the sockets that the Compose file mounts. The test does not mount them. */
