@@ -124,6 +124,7 @@ const workload: Workload<JobsOps, JobsOptions> = {
   optional: ['cancel'],
   callbacks: {
     f: 'attempt',
+    withdrawnBy: 'cancel',
     withUrls: (f, input, urlOf) =>
       f === 'add' ? (input as readonly RecordedJob[]).map((job) => ({ ...job, url: urlOf(job.id) })) : input,
   },

@@ -10,8 +10,11 @@ export const RECOVERY_MS = 60_000;
 export const PATIENCE_NS = 20e9;
 /** How long the final phase waits before it repeats an operation that ended in an error, in nanoseconds. */
 export const RETRY_NS = 1e9;
-/** A slow action has recovered once it has worked for this many nanoseconds, even if that took only a few calls. */
-const STREAK_NS = 3e9;
+/** A slow action has recovered once it has worked for one of these times, in nanoseconds, with at least so many calls. */
+const SLOW_STREAKS = [
+  { ns: 3e9, calls: 10 },
+  { ns: 15e9, calls: 1 },
+];
 /**
  * How often a step is repeated on the same key if it is refused although the earlier steps have succeeded. An earlier
  * step may take effect only after a while.
@@ -107,7 +110,7 @@ export class RecoveryProbes implements OperationGenerator<Operations> {
     if (attempts.streak++ === 0) attempts.since = this.#now;
     if (
       attempts.streak < this.#options.streak * 2 ** attempts.relapses &&
-      this.#now - attempts.since < STREAK_NS
+      !SLOW_STREAKS.some(({ ns, calls }) => this.#now - attempts.since >= ns && attempts.streak >= calls)
     )
       this.#waiting.push({ ...attempts, step: 0, key: undefined });
   }

@@ -69,7 +69,9 @@ export class FaultCoverage {
 
   /** Returns the next fault to add, or undefined if the round is complete. */
   async next(): Promise<AddedFault | undefined> {
-    const [[target = '', fault] = []] = await this.missing();
+    const [first] = await this.missing();
+    if (first === undefined) return undefined;
+    const [target, fault] = first;
     this.#attempts.set(target, (this.#attempts.get(target) ?? 0) + 1);
     return fault;
   }

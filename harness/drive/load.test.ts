@@ -89,7 +89,7 @@ test.each([
   ['write', 'a late answer that is not JSON', late(answerCircular), 'info', 100, 'info', true, 2, 0],
 ] as const)(
   'a %s with %s',
-  async (f, _, behavior, outcome, ms, observed, isRetired, clients, lateAnswers) => {
+  async (f, what, behavior, outcome, ms, observed, isRetired, clients, lateAnswers) => {
     const { operations, load, seen, acknowledged, connections } = await twice(f, behavior);
     const [first, second] = operations;
     const output = outcome === 'ok' ? 7 : undefined;
@@ -99,7 +99,14 @@ test.each([
     ]);
     expect(seen.slice(0, 2)).toEqual([
       { process: 0, type: 'invoke', f, key: 'x', value: 0 },
-      { process: 0, type: observed, f, key: 'x', ...(observed === 'ok' && { value: 7 }) },
+      {
+        process: 0,
+        type: observed,
+        f,
+        key: 'x',
+        ...(observed === 'ok' && { value: 7 }),
+        ...(what === 'a refusal' && { isRefused: true }),
+      },
     ]);
     expect(connections).toBe(clients);
     const countOf = (wanted: string): number => operations.filter((one) => one.outcome === wanted).length;

@@ -2,7 +2,7 @@ import { inspect } from 'node:util';
 import type { Key, Operations, Outcome } from 'knossos-js';
 import type { Call, Client } from '../client.ts';
 import { ClientFailure, EnvironmentError, UsageError } from '../errors.ts';
-import { noAnswerIn } from '../record/error-kinds.ts';
+import { noAnswerIn } from '../support/error-kinds.ts';
 import type { Phase } from '../record/plan.ts';
 import type { Random } from '../random.ts';
 import type { Recorder } from '../record/recorder.ts';
@@ -58,6 +58,8 @@ export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientM
   readonly nodes: readonly Node[];
   readonly clients: number;
   readonly deadlineMs: number;
+  /** See {@link System.expectedErrors}. */
+  readonly expectedErrors?: readonly RegExp[] | undefined;
   /**
    * The names of the operations that have no side effects. If such an operation has an unknown outcome, it is recorded
    * as `fail`.
@@ -530,7 +532,9 @@ export class Load {
     const isNoEffect =
       isNotApplied(error) || (operation.requests.areAllUnsent && !(error instanceof ClientFailure));
     const isLate = operation.ended;
-    operation.isRefused = isNormalRefusal(error);
+    operation.isRefused =
+      isNormalRefusal(error) ||
+      this.#request.expectedErrors?.some((one) => messageOf(error).search(one) >= 0) === true;
     this.#errors.classify(error, isNoEffect || operation.isRead);
     if (!isLate) this.#countError(operation.f, error);
     if (isNoEffect) this.#onNoEffect(operation, messageOf(error));

@@ -1,4 +1,4 @@
-import { soundsLikeDamage } from '../record/error-kinds.ts';
+import { soundsLikeDamage } from '../support/error-kinds.ts';
 import { isMistake } from '../support/inspect-error.ts';
 import type { Time } from '../time.ts';
 import { isNotApplied } from './operation.ts';

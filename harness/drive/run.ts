@@ -197,6 +197,7 @@ export class RunDriver {
         deadlineMs: plan.deadlineMs,
         reads: new Set(workload.reads),
         takes: workload.takes,
+        expectedErrors: request.system.expectedErrors,
         hadFaults: () => this.#nemesis.hadFaults,
         ignoreLateAnswers: new Set(workload.ignoreLateAnswers),
         sessions: sessionRulesOf(plan, workload),

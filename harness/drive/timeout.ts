@@ -1,5 +1,5 @@
 import { ExpectedError } from '../errors.ts';
-import { soundsLikeDamage } from '../record/error-kinds.ts';
+import { soundsLikeDamage } from '../support/error-kinds.ts';
 import { isMistake } from '../support/inspect-error.ts';
 import { locationOf } from '../support/source-location.ts';
 import type { Time } from '../time.ts';

@@ -1,6 +1,6 @@
 import type { History } from 'knossos-js';
 import { OK } from 'knossos-js/results';
-import { kindOfError } from '../record/error-kinds.ts';
+import { kindOfError } from '../support/error-kinds.ts';
 import { injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
 import { lowerBound } from '../support/lower-bound.ts';
 

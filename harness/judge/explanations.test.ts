@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { noAnswerIn } from '../record/error-kinds.ts';
+import { noAnswerIn } from '../support/error-kinds.ts';
 import { Explanations, groupsOf } from './explanations.ts';
 import { judgeErrors } from './judge-errors.ts';
 import { overloadIn, starvationFindings } from './overload.ts';

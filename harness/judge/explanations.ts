@@ -6,7 +6,7 @@
 import type { Disturbance } from 'knossos-js';
 import { AFTERMATH_NS, isCloseTo, type Occasion } from 'knossos-js/authoring';
 import { annotationsNamed, type Annotation, type AnnotationNamed } from '../record/annotations.ts';
-import { isNoAnswer, kindOfError, soundsLikeDamage } from '../record/error-kinds.ts';
+import { isNoAnswer, kindOfError, soundsLikeDamage } from '../support/error-kinds.ts';
 import type { Plan } from '../record/plan.ts';
 import { disturbingFaults, recordedFaults } from '../record/recorded-faults.ts';
 import type { Unexplained } from '../record/result.ts';

@@ -2,7 +2,7 @@ import type { History } from 'knossos-js';
 import { AFTERMATH_NS } from 'knossos-js/authoring';
 import { FAIL, OK } from 'knossos-js/results';
 import { annotationsNamed, type Annotation } from '../record/annotations.ts';
-import { isNoAnswer, soundsLikeDamage } from '../record/error-kinds.ts';
+import { isNoAnswer, soundsLikeDamage } from '../support/error-kinds.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { countWithoutEvaluations } from './evaluations.ts';
 import { type Explanations, type Mishap } from './explanations.ts';
@@ -51,7 +51,7 @@ export function judgeErrors(
   } = phases.at(-1)?.details ?? {};
   const [unexpected, violating] = [new Set(unexpectedErrors), new Set(violatingErrors)];
   const routine = new Set(routineErrors);
-  const isWithdrawn = withdrawalsOf(history, callbacks?.f);
+  const isWithdrawn = withdrawalsOf(history, callbacks?.withdrawnBy);
   const isDamage = errors.map(soundsLikeDamage);
   const isTimeout = errors.map(isNoAnswer);
   const isStartingUp = startOf(history);
@@ -102,12 +102,12 @@ export function judgeErrors(
 }
 
 /**
- * Returns a function that tells whether a client called another operation with the key of a callback. A worker may
+ * Returns a function that tells whether a client called the operation `withdrawal` with the key of a callback. A worker may
  * abandon a job that a client has tried to cancel.
  */
-function withdrawalsOf(history: History, callback: string | undefined): (id: number) => boolean {
+function withdrawalsOf(history: History, withdrawal: string | undefined): (id: number) => boolean {
   const keys = new Set<unknown>();
-  if (callback !== undefined) for (const { f, key } of history) if (f !== callback) keys.add(key);
+  if (withdrawal !== undefined) for (const { f, key } of history) if (f === withdrawal) keys.add(key);
   return (id) => keys.has(history.keys[history.key[id] as number]);
 }
 

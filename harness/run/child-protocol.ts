@@ -4,9 +4,8 @@
 import type { Test } from '../plan/command-line.ts';
 import type { NodeState } from '../runtime.ts';
 import type { CheckRequest, Judged } from './check-run.ts';
-import type { RealSwarmOptions } from './real-swarm.ts';
 import type { Observer } from './run-test.ts';
-import type { FinishedPart, PartRequest } from './swarm-part.ts';
+import type { FinishedPart, PartRequest, RealSwarmOptions } from './swarm-part.ts';
 import type { Selected, Trial } from './try-one.ts';
 
 export interface ChildFunctions {

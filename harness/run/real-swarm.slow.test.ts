@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { TestOptions } from '../plan/test-options.ts';
 import { readTrend } from '../report/trend/trend.ts';
-import { runRealSwarm, type RealSwarmOptions } from './real-swarm.ts';
+import { runRealSwarm } from './real-swarm.ts';
+import type { RealSwarmOptions } from './swarm-part.ts';
 
 /**
  * Runs the given tests as one swarm. The swarm's loop does not depend on the runtime, so we simulate the tests to save

@@ -7,34 +7,21 @@ import { recordedOf } from '../plan/swarm/outcome.ts';
 import type { TestOptions } from '../plan/test-options.ts';
 import { registerRun } from '../provision/run-registry.ts';
 import { replacePlan } from '../record/plan-file.ts';
-import type { Plan } from '../record/plan.ts';
 import { covers, signaturesOf } from '../report/trend/signature.ts';
 import { interrupts, type Interrupts } from '../support/interrupt.ts';
 import { displayPath } from '../support/source-location.ts';
 import { checkRun, workloadOf, type Judged } from './check-run.ts';
 import { ResultFiles } from './folder-store.ts';
-import { Lanes } from './lanes.ts';
-import type { Observer, EngineOptions, Run } from './run-test.ts';
+import { ConcurrentTests } from './concurrent-tests.ts';
+import type { Observer, Run } from './run-test.ts';
 import { hasLightLoad, runsOnThisMachine } from './side-by-side.ts';
-import type { FinishedPart } from './swarm-part.ts';
+import type { FinishedPart, RealSwarmOptions } from './swarm-part.ts';
 import { NO_TESTS, whyNoVerdict, withTest } from './swarm-totals.ts';
 
 /** If this many tests in a row cannot run, the others would probably fail in the same way. */
 const MOST_FAILURES = 3;
 /** One in this many tests starts its nodes without their initial data, because first starts have bugs too. */
 const FROM_NOTHING = 6;
-
-export interface RealSwarmOptions extends Pick<Plan, 'night'>, Pick<EngineOptions, 'needsMap'> {
-  /** The number of CPU cores that a swarm may use. With the default of 1, it runs one test at a time. */
-  readonly processors?: number;
-  /**
-   * The signatures of the violations that are already known, or prefixes of them. Such a violation ends neither a test
-   * nor a swarm on real nodes.
-   */
-  readonly known?: readonly string[];
-  /** Whether a swarm on real nodes also goes on after a violation that is not known. */
-  readonly keepsGoing?: boolean;
-}
 
 /** The run that represents a test or a swarm. */
 export type Concluded = Judged & Pick<Run, 'annotations' | 'interrupted'>;
@@ -95,18 +82,22 @@ async function runTests(
   await using copies = await registerRun({ run: 'labrys-swarm', folders: [] });
   const { command, known, ended } = finished;
   const onVerdict: Observer['onVerdict'] = (run) => finished.onVerdict(run);
-  await using lanes = new Lanes(processors, { ...observer, onVerdict }, { ...interrupted, discard: ended });
+  await using concurrent = new ConcurrentTests(
+    processors,
+    { ...observer, onVerdict },
+    { ...interrupted, discard: ended },
+  );
   for (const [number, options] of tests.entries()) {
     const plan = processors > 1 ? (await prepare(system, options)).plan : undefined;
     const place = plan && runsOnThisMachine(plan) ? { isLight: hasLightLoad(plan) } : undefined;
-    await lanes.untilRoom(place);
+    await concurrent.untilRoom(place);
     // If the swarm was interrupted between two tests, one more begins and ends at once, in order to record that.
     if (finished.isStuck || finished.isInterrupted || ended.aborted) break;
     const initialCopies = number % FROM_NOTHING === FROM_NOTHING - 1 ? undefined : copies.folder;
     const request = { system, options, night, needsMap, initialCopies, command, known: [...known] };
-    lanes.start(request, place, (part) => finished.add(number, part));
+    concurrent.start(request, place, (part) => finished.add(number, part));
   }
-  await lanes.untilRoom(undefined);
+  await concurrent.untilRoom(undefined);
 }
 
 /** Collects the results of a swarm's tests, in the order in which they end. */

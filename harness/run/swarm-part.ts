@@ -11,6 +11,18 @@ import type { EngineOptions, Observer } from './run-test.ts';
 import { figuresOf, type SwarmFigures } from './swarm-totals.ts';
 import { outcomeOf } from './thread-policy.ts';
 
+export interface RealSwarmOptions extends Pick<Plan, 'night'>, Pick<EngineOptions, 'needsMap'> {
+  /** The number of CPU cores that a swarm may use. With the default of 1, it runs one test at a time. */
+  readonly processors?: number;
+  /**
+   * The signatures of the violations that are already known, or prefixes of them. Such a violation ends neither a test
+   * nor a swarm on real nodes.
+   */
+  readonly known?: readonly string[];
+  /** Whether a swarm on real nodes also goes on after a violation that is not known. */
+  readonly keepsGoing?: boolean;
+}
+
 export interface PartRequest
   extends Test, Pick<Plan, 'night'>, Pick<EngineOptions, 'needsMap'>, Pick<PreparedTest, 'initialCopies'> {
   /** The command line of the whole swarm, on which the signatures of its violations are based. */

@@ -1,5 +1,5 @@
 import { escapeControls } from 'knossos-js/results';
-import { kindOfError } from '../record/error-kinds.ts';
+import { kindOfError } from '../support/error-kinds.ts';
 import type { Result } from '../record/result.ts';
 import type { SwarmTotals } from '../record/plan.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';

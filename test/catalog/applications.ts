@@ -233,7 +233,7 @@ done`,
     scripts: {
       finally_counted: `count=$(curl -fsS --max-time 5 "http://$LABRYS_ADDRESS/count") || exit\n[ "$count" -gt 0 ]`,
     },
-    verdict: 'violation',
+    verdict: 'undecided',
     says: /at api2/,
   },
   {

@@ -10,8 +10,8 @@ function after(...responses: readonly string[]): Exchanges {
   const exchanges = new Exchanges();
   for (const response of responses) {
     const [method = '', target = '', status] = response.split(' ');
-    if (status === '0') exchanges.failed({ method, target }, new Error('refused'));
-    else exchanges.answered({ method, target }, Number(status), response);
+    if (status === '0') exchanges.failed({ method, target, body: '' }, new Error('refused'));
+    else exchanges.answered({ method, target, body: '' }, Number(status), response);
   }
   return exchanges;
 }
@@ -37,8 +37,10 @@ test.for<[string[], () => unknown, string]>([
   [['GET a 404'], returns, 'NotApplied'],
   [['POST a 404', 'GET b 200'], returns, 'NotApplied'],
   [['POST a 404'], () => JSON.parse('<html>') as unknown, 'NotApplied'],
-  [['POST a 201', 'POST b 409'], returns, 'Error'],
-  [['POST a 0', 'POST a 409'], returns, 'Error'],
+  [['POST a 201', 'POST b 409'], returns, 'RoutineError'],
+  [['POST a 0', 'POST a 409'], returns, 'RoutineError'],
+  [['POST a 429', 'POST b 201'], returns, 'RoutineError'],
+  [['POST a 0', 'POST b 201'], returns, 'Error'],
   [['POST a 408'], returns, 'Error'],
   [['POST a 503'], returns, 'Error'],
   [['POST a 201'], () => new Response(null, { status: 404 }), 'Error'],
@@ -46,7 +48,7 @@ test.for<[string[], () => unknown, string]>([
   [['POST a 201'], failsInJest, 'Violation'],
   [['POST a 201'], () => expect(2).toBe(1), 'Violation'],
   [['POST a 0', 'POST a 201'], fails, 'Inexcusable'],
-  [['POST a 429', 'POST a 201'], fails, 'Error'],
+  [['POST a 429', 'POST a 201'], fails, 'Inexcusable'],
   [['POST a 201', 'GET a 404'], fails, 'Violation'],
   [['POST a 201', 'GET a 0'], fails, 'Error'],
   [['POST a 429'], fails, 'NotApplied'],

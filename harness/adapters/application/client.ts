@@ -10,7 +10,7 @@ import {
   Violation,
 } from '../../errors.ts';
 import { seeded } from '../../random.ts';
-import { ROUTINE_STATUSES } from '../../record/error-kinds.ts';
+import { ROUTINE_STATUSES } from '../../support/error-kinds.ts';
 import { isMistake } from '../../support/inspect-error.ts';
 import { deadline } from '../../time.ts';
 import type { Evaluation, Probe } from '../../workload.ts';
@@ -220,6 +220,9 @@ export async function resultOfAction(
     throw isGarbage(error, exchanges) ? unparsable(error, exchanges) : error;
   }
   if (exchanges.refusal !== undefined) throw refused(exchanges.refusal);
+  const { failedWrite } = exchanges;
+  if (failedWrite !== undefined)
+    throw failedWrite instanceof StatusError ? refused(failedWrite) : (failedWrite as Error);
   if (!(result instanceof Response)) return result;
   const { status } = result;
   if (isRefusal(status))

@@ -18,7 +18,7 @@ export interface Request {
 }
 
 const isRead = ({ method }: Request): boolean => /^(GET|HEAD|OPTIONS)$/i.test(method);
-const idOf = ({ method, target }: Request): string => `${method} ${target}`;
+const idOf = ({ method, target, body = '' }: Request): string => `${method} ${target} ${body}`.trimEnd();
 
 /**
  * Returns whether a status means that the client should ask again later. For a request that changes data, a conflict or
@@ -53,14 +53,19 @@ export class Exchanges {
   /** True if the body of a response may have been cut off without an error. */
   mayBeCutOff = false;
   /** The error of each request that has failed or was told to try again later, and has not been answered since. */
-  readonly #unanswered = new Map<string, unknown>();
+  readonly #unanswered = new Map<string, { readonly error: unknown; readonly isWrite: boolean }>();
   readonly #accepted = new Set<string | symbol>();
   #hasWritten = false;
   #refusal: StatusError | undefined;
 
   /** The error of a request that has not been answered. The function lacks some data that it asked for. */
   get failure(): unknown {
-    return this.#unanswered.values().next().value;
+    return this.#unanswered.values().next().value?.error;
+  }
+
+  /** The error of a write that has not been answered, so that the call may have done only a part of its work. */
+  get failedWrite(): unknown {
+    return this.#unanswered.values().find(({ isWrite }) => isWrite)?.error;
   }
 
   /**
@@ -76,9 +81,10 @@ export class Exchanges {
     const id = idOf(request);
     this.note(answer);
     this.lastStatus = status;
-    if (isNoAnswer(request, status)) this.#unanswered.set(id, new StatusError(answer, status));
+    if (isNoAnswer(request, status))
+      this.#unanswered.set(id, { error: new StatusError(answer, status), isWrite: !isRead(request) });
     else if (this.#unanswered.delete(id)) this.hasRetried = true;
-    const same = isRead(request) ? id : request.body === undefined ? Symbol() : `${id} ${request.body}`;
+    const same = isRead(request) || request.body !== undefined ? id : Symbol();
     if (!isRefusal(status)) this.#accepted.add(same);
     if (isRead(request) && this.#hasWritten) return;
     this.#refusal = this.#accepted.has(same) ? undefined : new StatusError(answer, status);
@@ -90,7 +96,7 @@ export class Exchanges {
 
   /** Records that a request ended with an error that the function had to handle. */
   failed(request: Request, error: unknown): void {
-    this.#unanswered.set(idOf(request), error);
+    this.#unanswered.set(idOf(request), { error, isWrite: !isRead(request) });
     this.mayHaveWritten ||= !isRead(request);
     this.#refusal = undefined;
   }

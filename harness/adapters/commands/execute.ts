@@ -1,6 +1,6 @@
 import { addAbortListener } from 'node:events';
 import type { ExitStatus, StartedProgram } from '../../runtime.ts';
-import { ROUTINE_STATUSES } from '../../record/error-kinds.ts';
+import { ROUTINE_STATUSES } from '../../support/error-kinds.ts';
 import { errorLine } from '../../support/inspect-error.ts';
 import { exitDescription, excerptOf, SEARCHED_LINES } from '../../support/last-output.ts';
 import type { Time } from '../../time.ts';
@@ -113,11 +113,15 @@ const ROUTINE = new RegExp(
   'i',
 );
 
+/** Returns the beginning of a line, without any status that the command merely expected, as in `expected 409, got 200`. */
+const searchedPartOf = (line: string): string =>
+  line.slice(0, 1000).replaceAll(/\b(expect\w*|want\w*|should \w+|instead of)\b[^\d,;]{0,20}\d{3}\b/gi, '');
+
 /** Returns whether a command gave up only because of a status such as 409 or 429. */
 export const isRoutine = ({ lastWords }: Ending): boolean =>
-  lastWords.some((words) => lastMessage(words).some((line) => ROUTINE.test(line.slice(0, 1000))));
+  lastWords.some((words) => lastMessage(words).some((line) => ROUTINE.test(searchedPartOf(line))));
 
-const isUnreachable = (line: string): boolean => UNREACHABLE.test(line.slice(0, 1000));
+const isUnreachable = (line: string): boolean => UNREACHABLE.test(searchedPartOf(line));
 
 /** Returns the last message in a program's output, together with the stack trace that follows it. */
 function lastMessage(lines: readonly string[]): readonly string[] {
@@ -138,7 +142,7 @@ export function reportsProblem({ code, lastWords }: Ending, isUsual: (line: stri
   return (
     code === 1 &&
     !lines.every(isUsual) &&
-    !lines.some((line) => isUnreachable(line) || FAILED_REQUEST.test(line.slice(0, 1000)))
+    !lines.some((line) => isUnreachable(line) || FAILED_REQUEST.test(searchedPartOf(line)))
   );
 }
 

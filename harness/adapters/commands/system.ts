@@ -2,7 +2,7 @@ import type { Call, Client, ClientBinding, ProgramSupport, StartedWorkload } fro
 import { EnvironmentError, ExpectedError, Inexcusable, RoutineError } from '../../errors.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { seeded } from '../../random.ts';
-import { soundsLikeDamage } from '../../record/error-kinds.ts';
+import { soundsLikeDamage } from '../../support/error-kinds.ts';
 import { excerptOf, lastOutputLines } from '../../support/last-output.ts';
 import type { System } from '../../system.ts';
 import { COMMANDS, type Evaluation, type Probe, type Property } from '../../workload.ts';
@@ -123,6 +123,8 @@ class Executions implements AsyncDisposable {
   #killed: string | undefined;
   /** How the latest execution of each command ended. */
   readonly #latest = new Map<string, Meaning['kind']>();
+  /** The `finally_` commands that have succeeded at some node. They may not expect to run again. */
+  readonly #haveRun = new Set<string>();
   /** The nodes through which each driver command has succeeded. */
   readonly #nodesOf = new Map<string, Set<string>>();
   /** The lines that driver commands have printed when they succeeded, without their numbers. */
@@ -166,6 +168,7 @@ class Executions implements AsyncDisposable {
       signal,
     );
     this.#latest.set(name, kind);
+    if (kind === 'ok' && roleOf(name) === 'finally') this.#haveRun.add(name);
     if (kind === 'ok' && !isDriver(name)) return true;
     if (kind === 'ok') {
       const nodes = this.#nodesOf.get(name) ?? new Set();
@@ -177,6 +180,12 @@ class Executions implements AsyncDisposable {
     // If an `eventually_` command cannot reach a service until the end, that counts as a failed check, because the
     // purpose of these commands is to verify that the system is available again after the faults.
     const staysAway = kind === 'unreachable' && roleOf(name) === 'eventually' && isLast;
+    if (kind === 'failed' && this.#haveRun.has(name))
+      return {
+        violated: `at ${via}, it ${what}, but its run at another node may have changed the data`,
+        lastLines,
+        isDoubtful: true,
+      };
     if (!isDriver(name) && (kind === 'failed' || staysAway))
       return {
         violated: via === undefined ? `it ${what}` : `at ${via}, it ${what}`,

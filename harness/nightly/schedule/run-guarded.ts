@@ -9,7 +9,7 @@ import { VIOLATION_ENTRY } from '../../record/run-log.ts';
 import { workloadOf } from '../../run/check-run.ts';
 import { Child, type ChildOptions } from '../../run/child.ts';
 import { removeLeftovers } from '../../run/clean.ts';
-import type { RealSwarmOptions } from '../../run/real-swarm.ts';
+import type { RealSwarmOptions } from '../../run/swarm-part.ts';
 import type { Selected } from '../../run/try-one.ts';
 import { renderRun } from '../../report/report.ts';
 import { readVerdict } from '../../report/run-files.ts';

@@ -21,7 +21,7 @@ interface RunningTest {
   ended: Promise<void>;
 }
 
-export class Lanes implements AsyncDisposable {
+export class ConcurrentTests implements AsyncDisposable {
   readonly #processors: number;
   readonly #observer: Observer;
   readonly #signals: Signals;
