@@ -91,6 +91,13 @@ export async function mountDisks(
     });
     const targets = volumes.map(({ mount }) => mount.target).join(', ');
     if (targets) log({ progress: `disk faults affect ${targets} in ${name}` });
+    const spared = (copy.services[name]?.volumes ?? [])
+      .filter(({ type, read_only }) => !read_only && type !== 'tmpfs')
+      .flatMap(({ target }) => (volumes.some(({ mount }) => mount.target === target) ? [] : target));
+    if (targets && spared.length > 0)
+      log({
+        progress: `disk faults do not affect what ${name} shares or mounts from existing files: ${spared.join(', ')}`,
+      });
     return { name, disk, volumes };
   });
   const unaffected = disks.filter(({ volumes }) => volumes.length === 0).map(({ name }) => name);
