@@ -10,7 +10,9 @@ export const RECOVERY_MS = 60_000;
 export const PATIENCE_NS = 20e9;
 /** How long the final phase waits before it repeats an operation that ended in an error, in nanoseconds. */
 export const RETRY_NS = 1e9;
-/** A slow action has recovered once it has worked for one of these times, in nanoseconds, with at least so many calls. */
+/**
+ * A slow action has recovered once it has worked for one of these times, in nanoseconds, with at least so many calls.
+ */
 const SLOW_STREAKS = [
   { ns: 3e9, calls: 10 },
   { ns: 15e9, calls: 1 },

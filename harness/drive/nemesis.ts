@@ -441,8 +441,8 @@ export class Nemesis {
   }
 
   /**
-   * Waits until the application acknowledges a write again. The services may be idle after a fault, for example while the database
-   * replays its log, and injecting the next fault at that point would reveal nothing.
+   * Waits until the application acknowledges a write again. The services may be idle after a fault, for example while
+   * the database replays its log, and injecting the next fault at that point would reveal nothing.
    */
   async #untilServing(signal: AbortSignal): Promise<void> {
     const { time, scenario } = this.#request;

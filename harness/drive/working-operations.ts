@@ -20,7 +20,10 @@ export interface BrokenOperation {
   readonly name: string;
   /** The nodes at which it has been failing. */
   readonly nodes: readonly string[];
-  /** The number of nodes at which it worked at the same time before the faults, or 1 if that is more. It is 0 if it has never worked. */
+  /**
+   * The number of nodes at which it worked at the same time before the faults, or 1 if that is more. It is 0 if it has
+   * never worked.
+   */
   readonly workedAt: number;
   /** The number of failures at these nodes since each node's latest success. */
   readonly failures: number;
@@ -37,7 +40,10 @@ export interface BrokenOperation {
 export class WorkingOperations {
   /** The outcomes, by the name of the operation and then by the node to which the client was connected. */
   readonly #outcomes = new Map<string, Map<string, Outcomes>>();
-  /** The latest error that was not a refusal: when its operation was invoked and ended, and how many have succeeded since. */
+  /**
+   * The latest error that was not a refusal: when its operation was invoked and ended, and how many have succeeded
+   * since.
+   */
   readonly lastError = { invokedAt: -Infinity, endedAt: -Infinity, successesSince: 0 };
 
   succeeded(name: string, node: string, invokedAt: number, hadFaults: boolean): void {
@@ -70,8 +76,8 @@ export class WorkingOperations {
   }
 
   /**
-   * Returns the operations that work at too few nodes, except those that have only ever been refused. An operation works at a node if it has
-   * succeeded there since `healedAt`, or has not failed since its last success.
+   * Returns the operations that work at too few nodes, except those that have only ever been refused. An operation
+   * works at a node if it has succeeded there since `healedAt`, or has not failed since its last success.
    */
   broken(healedAt: number): BrokenOperation[] {
     return [...this.#outcomes].flatMap(([name, byNode]) => {

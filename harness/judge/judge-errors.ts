@@ -102,8 +102,8 @@ export function judgeErrors(
 }
 
 /**
- * Returns a function that tells whether a client called the operation `withdrawal` with the key of a callback. A worker may
- * abandon a job that a client has tried to cancel.
+ * Returns a function that tells whether a client called the operation `withdrawal` with the key of a callback. A worker
+ * may abandon a job that a client has tried to cancel.
  */
 function withdrawalsOf(history: History, withdrawal: string | undefined): (id: number) => boolean {
   const keys = new Set<unknown>();

@@ -99,7 +99,10 @@ const anyAnnotation = v.variant('name', [
        * as the errors of reads and of broken connections. It is set only for the phase `end`.
        */
       unexpectedErrors: v.optional(list(string)),
-      /** The messages of the errors that are recorded as `info` although they are normal. It is set only for the phase `end`. */
+      /**
+       * The messages of the errors that are recorded as `info` although they are normal. It is set only for the phase
+       * `end`.
+       */
       routineErrors: v.optional(list(string)),
       /**
        * The failures to open a client that a fault may not explain, with their times in nanoseconds. It is set only for

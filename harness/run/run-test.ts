@@ -57,8 +57,8 @@ export interface EngineOptions extends Pick<TestOptions, 'keepData'> {
   readonly environment?: RuntimeEnvironment | undefined;
   readonly observer?: Observer;
   /**
-   * The signals that interrupt the run. If `discard` is aborted before the history is complete, the cluster and the run's
-   * directory are removed without a check, and the run rejects with the signal's reason.
+   * The signals that interrupt the run. If `discard` is aborted before the history is complete, the cluster and the
+   * run's directory are removed without a check, and the run rejects with the signal's reason.
    */
   readonly interrupts?: Pick<Interrupts, 'stop' | 'abandon'> & { readonly discard?: AbortSignal };
   /**

@@ -5,7 +5,10 @@ import type { Plan } from '../record/plan.ts';
 
 /** A test is light if it runs at most this many operations per second. */
 export const LIGHT_RATE = 50;
-/** The number of CPU cores that a test with a heavy load may need. On a machine with fewer than twice as many, it runs alone. */
+/**
+ * The number of CPU cores that a test with a heavy load may need. On a machine with fewer than twice as many, it runs
+ * alone.
+ */
 export const HEAVY_PROCESSORS = 4;
 /** Light tests are added until they would use this share of the cores. The rest is for restarts, checks and reports. */
 const USABLE_SHARE = 0.8;

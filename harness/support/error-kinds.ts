@@ -22,5 +22,8 @@ export const soundsLikeDamage = (message: string): boolean => DAMAGE.test(messag
 
 const MAX_SEARCHED = 1000;
 
-/** The HTTP statuses that a healthy system returns from time to time: a conflict, a failed precondition, a lock or a rate limit. */
+/**
+ * The HTTP statuses that a healthy system returns from time to time: a conflict, a failed precondition, a lock or a
+ * rate limit.
+ */
 export const ROUTINE_STATUSES: readonly number[] = [409, 412, 423, 425, 429];

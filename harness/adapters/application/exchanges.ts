@@ -13,7 +13,10 @@ export interface Request {
   readonly method: string;
   /** The service and the path, as in `api/orders/k17`. */
   readonly target: string;
-  /** The body, or undefined if it is not known. Different writes to one URL, as with GraphQL, differ only in their bodies. */
+  /**
+   * The body, or undefined if it is not known. Different writes to one URL, as with GraphQL, differ only in their
+   * bodies.
+   */
   readonly body?: string | undefined;
 }
 

@@ -114,7 +114,10 @@ export class Traffic implements OperationGenerator<Operations> {
 
 /** How many calls in a row show that an action or an invariant has recovered. */
 const STREAK = 30;
-/** How long an invariant is evaluated at most in order to see its errors stop, in nanoseconds. No fault explains them for so long. */
+/**
+ * How long an invariant is evaluated at most in order to see its errors stop, in nanoseconds. No fault explains them
+ * for so long.
+ */
 const ERRING_NS = AFTERMATH_NS + 3e9;
 /** The time between two evaluations of `always` invariants while the final phase waits, in nanoseconds. */
 const SAMPLE_NS = 1e9 / 15;

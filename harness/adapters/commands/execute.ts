@@ -113,7 +113,9 @@ const ROUTINE = new RegExp(
   'i',
 );
 
-/** Returns the beginning of a line, without any status that the command merely expected, as in `expected 409, got 200`. */
+/**
+ * Returns the beginning of a line, without any status that the command merely expected, as in `expected 409, got 200`.
+ */
 const searchedPartOf = (line: string): string =>
   line.slice(0, 1000).replaceAll(/\b(expect\w*|want\w*|should \w+|instead of)\b[^\d,;]{0,20}\d{3}\b/gi, '');
 

@@ -121,9 +121,9 @@ export interface FinalCheck {
 
 /**
  * Returns the generator for the final phase, which runs one command at a time. It repeats the driver commands until
- * they work again, and then runs each of the template's checks at each of the `nodes`. An `eventually_` command runs only once,
- * because it may change data. A check is repeated for a while if `mayPassLater`
- * returns true after it has ended.
+ * they work again, and then runs each of the template's checks at each of the `nodes`. An `eventually_` command runs
+ * only once, because it may change data. A check is repeated for a while if `mayPassLater` returns true after it has
+ * ended.
  */
 export function finalCommands(
   { checks }: SelectedCommands,

@@ -77,8 +77,8 @@ export async function copyFiles(
 }
 
 /**
- * Returns the copies that are empty directories. It looks at the copies themselves, because an original may exist only on
- * the engine's machine, or may be readable only by the engine.
+ * Returns the copies that are empty directories. It looks at the copies themselves, because an original may exist only
+ * on the engine's machine, or may be readable only by the engine.
  */
 export async function emptyCopies(
   machine: ContainerAgent,
