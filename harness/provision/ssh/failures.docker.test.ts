@@ -12,7 +12,7 @@ import { findTestEnvironment } from '../docker/testing/test-environment.ts';
 import { encode } from '../processes.ts';
 import { sshRuntime } from './ssh.ts';
 import { sshMaintenance } from './maintenance.ts';
-import { hasIpv6, startMachines, type SshTestMachines } from './testing/machines.ts';
+import { hasIpv6, newKeyPair, startMachines, type SshTestMachines } from './testing/machines.ts';
 import { hostsOf, type ResolvedHost } from './host/host.ts';
 import { SshMachine } from './connection/machine.ts';
 import { openSession } from './session.ts';
@@ -59,7 +59,7 @@ describe.skipIf(!engine)(`ssh${unless}`, () => {
   });
 
   test('if a machine refuses the key, the error names the keys that were tried', async () => {
-    const key = writeScratchFile('key', (await otherKey()).private);
+    const key = writeScratchFile('key', newKeyPair().private);
     const failure = await refused(withSettings({ key }));
     expect(failure.message).toBe(`m1 (${first().host}:22) does not accept root: it rejected ${key}`);
     expect(failure.hint).toMatch(/ssh-add/);
@@ -338,11 +338,6 @@ function readFrom(address: string): Promise<string> {
 }
 
 const only = (config: SshConfig): ResolvedHost => hostsOf(config)[0] as ResolvedHost;
-
-async function otherKey(): Promise<{ private: string }> {
-  const { utils } = (await import('ssh2')).default;
-  return utils.generateKeyPairSync('ed25519');
-}
 
 /** Returns the source of a program that starts a node, isolates it, and then waits. */
 function harnessScript(config: SshConfig, scratch: string): string {
