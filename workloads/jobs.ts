@@ -236,6 +236,8 @@ class Producer implements OperationGenerator<JobsOps> {
    */
   #firstOfKey: JobState | undefined;
   #keys = 0;
+  /** The number of acknowledged jobs in the first of the {@link GROUPS}. */
+  #addedToFirstGroup = 0;
   #nextNumber = 0;
 
   constructor(options: JobsOptions) {
@@ -261,7 +263,9 @@ class Producer implements OperationGenerator<JobsOps> {
       return add;
     }
     const length = batch > 1 && occurs(SHARES.batch) ? 2 + random.below(batch - 1) : 1;
-    const group = order !== 'none' && occurs(SHARES.group) ? random.pick(GROUPS) : undefined;
+    const anyGroup = order !== 'none' && occurs(SHARES.group) ? random.pick(GROUPS) : undefined;
+    // A run cannot pass unless two jobs have shared a group, so a short run must not leave that to chance.
+    const group = order !== 'none' && this.#addedToFirstGroup < 2 ? GROUPS[0] : anyGroup;
     const draw = (): Omit<RecordedJob, 'id'> =>
       group ? { group } : delay > 0 && occurs(SHARES.delay) ? { delay: 1 + random.below(delay) } : {};
     return this.add(Array.from({ length: group && !batchOrder ? 1 : length }, draw));
@@ -347,6 +351,7 @@ class Producer implements OperationGenerator<JobsOps> {
 
   #onAdded(job: JobState): void {
     if (!job.isDone) this.unfinished.add(job);
+    if (job.group === GROUPS[0]) this.#addedToFirstGroup++;
     job.mayBeCancelled = job.key === undefined && job.group === undefined;
     this.#onEvent(job);
   }
