@@ -3,6 +3,7 @@ import { performance } from 'node:perf_hooks';
 import { styleText } from 'node:util';
 import { escapeControls } from 'knossos-js/results';
 import { createLogUpdate } from 'log-update';
+import { enterNamespace, insideNamespace } from '../provision/local/enter-namespace.ts';
 import { printError } from '../support/output.ts';
 import { currentWait } from '../support/waiting.ts';
 import type { Observer, Progress } from '../run/run-test.ts';
@@ -26,10 +27,25 @@ export async function openProgressView(options: { readonly quiet: boolean }): Pr
   return process.stderr.isTTY ? terminalView() : lineView();
 }
 
+/**
+ * Restarts Labrys in new namespaces, as {@link enterNamespace} does. The new process must load the same modules again
+ * before it can print anything, so the view says what is happening if loading them was slow.
+ */
+export function restartInNamespaces(view: ProgressView): void {
+  if (insideNamespace()) return;
+  const loadedMs = performance.now();
+  view.clear();
+  if (loadedMs >= briefWaitMs) view.print(describeWait('Labrys to load', loadedMs));
+  enterNamespace();
+}
+
+const describeWait = (what: string, ms: number): string =>
+  `waiting for ${what} (${Math.round(ms / 1000)} s so far)`;
+
 const print = (line: string): void => printError(`${line}\n`);
 
 const lineSeconds = 10;
-/** How long a wait must last before a terminal shows it. */
+/** How long a wait must last before it is worth showing. */
 const briefWaitMs = 2000;
 
 /**
@@ -38,9 +54,9 @@ const briefWaitMs = 2000;
  */
 function watchWaits(leastMs: number, show: (line: string | undefined) => void): Disposable {
   const timer = setInterval(() => {
-    const { what, since } = currentWait() ?? { since: Infinity };
+    const { what, since } = currentWait() ?? { what: '', since: Infinity };
     const ms = performance.now() - since;
-    show(ms < leastMs ? undefined : `waiting for ${what} (${Math.round(ms / 1000)} s so far)`);
+    show(ms < leastMs ? undefined : describeWait(what, ms));
   }, 500).unref();
   return { [Symbol.dispose]: () => clearInterval(timer) };
 }
@@ -52,8 +68,8 @@ function watchWaits(leastMs: number, show: (line: string | undefined) => void): 
  */
 export function lineView(silentMs = 0.7 * lineSeconds * 1000): ProgressView {
   let next = 0;
-  // The first line is due earlier, because the process has already been silent while it was loading.
-  let printedAt = performance.now() - silentMs / 3;
+  // The silence began before this process did, if it has replaced another one that loaded too quickly to say anything.
+  let printedAt = -briefWaitMs;
   const printNow = (line: string): void => {
     printedAt = performance.now();
     print(line);

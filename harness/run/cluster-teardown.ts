@@ -5,6 +5,7 @@ import { firstError } from '../support/inspect-error.ts';
 import type { Log } from '../record/run-log.ts';
 import type { Cluster } from '../runtime.ts';
 import { command } from '../support/hints.ts';
+import { waitingFor } from '../support/waiting.ts';
 import type { Print } from './store.ts';
 
 /**
@@ -40,6 +41,7 @@ export class ClusterTeardown implements AsyncDisposable {
    * @param saveSimulated saves the data of a simulated cluster, which has already been shut down
    */
   async keepData(saveSimulated?: () => void): Promise<void> {
+    using _saving = waitingFor('the nodes’ data to be saved');
     try {
       saveSimulated?.();
       const missing = (await this.cluster?.keepData?.()) ?? [];
@@ -52,6 +54,7 @@ export class ClusterTeardown implements AsyncDisposable {
   async takeDown(): Promise<void> {
     const { cluster } = this;
     this.cluster = undefined;
+    using _removing = waitingFor('the nodes to be removed');
     try {
       await cluster?.[Symbol.asyncDispose]();
     } catch (thrown) {

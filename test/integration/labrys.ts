@@ -21,6 +21,9 @@ export interface Running {
   readonly finished: Promise<Finished>;
 }
 
+/** Removes the lines that say what Labrys is waiting for, because they depend on the speed of the machine. */
+const withoutWaits = (stderr: string): string => stderr.replaceAll(/^waiting for .* s so far\)\n/gm, '');
+
 export function start(argv: readonly string[], env: Readonly<Record<string, string>> = {}): Running {
   const child = spawn(process.execPath, [bin, ...argv], {
     cwd: root,
@@ -35,7 +38,7 @@ export function start(argv: readonly string[], env: Readonly<Record<string, stri
     for (const test of waiting) test();
   });
   const finished = new Promise<Finished>((resolve) =>
-    child.on('close', (code) => resolve({ code, stdout, stderr })),
+    child.on('close', (code) => resolve({ code, stdout, stderr: withoutWaits(stderr) })),
   );
   return {
     process: child,
@@ -71,7 +74,8 @@ export async function labrysInProcess(...argv: readonly string[]): Promise<Finis
     return () => void (process[name].write = write);
   });
   try {
-    return { code: await run([...argv]), ...output };
+    const code = await run([...argv]);
+    return { code, stdout: output.stdout, stderr: withoutWaits(output.stderr) };
   } finally {
     for (const undo of restore) undo();
   }

@@ -1,11 +1,10 @@
 import { join } from 'node:path';
 import { LabrysError } from '../../errors.ts';
-import { enterNamespace } from '../../provision/local/enter-namespace.ts';
 import type { RunVerdict } from '../../record/result.ts';
 import { displayPath } from '../../support/source-location.ts';
 import { printRun, refreshOverview } from '../print.ts';
 import { testSystem } from '../../run/test-system.ts';
-import { openProgressView } from '../progress-view.ts';
+import { openProgressView, restartInNamespaces, type ProgressView } from '../progress-view.ts';
 import { printOut } from '../../support/output.ts';
 
 interface DemoStep {
@@ -38,8 +37,8 @@ const RETRIED_VERDICTS: ReadonlySet<RunVerdict> = new Set(['undecided', 'pass'])
  * bug.
  */
 export async function demo(options: { results?: string; json?: boolean; quiet?: boolean }): Promise<number> {
-  const runtime = chooseRuntime();
   await using view = await openProgressView({ quiet: options.quiet === true });
+  const runtime = chooseRuntime(view);
   if (runtime.reason !== undefined) view.print(`The demo runs in the simulation, because ${runtime.reason}.`);
   const runs: DemoRun[] = [];
   for (const { title, bug, expected } of steps) {
@@ -86,9 +85,9 @@ function printSummary(runs: readonly DemoRun[], json: boolean): number {
  * Chooses the `local` runtime if this machine supports it. Otherwise it falls back to the simulation, and also returns
  * the reason.
  */
-function chooseRuntime(): { readonly name: 'local' | 'sim'; readonly reason?: string } {
+function chooseRuntime(view: ProgressView): { readonly name: 'local' | 'sim'; readonly reason?: string } {
   try {
-    enterNamespace();
+    restartInNamespaces(view);
     return { name: 'local' };
   } catch (error) {
     if (!(error instanceof LabrysError)) throw error;

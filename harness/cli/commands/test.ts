@@ -6,14 +6,13 @@ import { readConfig } from '../../plan/load-config.ts';
 import { isSwarm } from '../../plan/parse.ts';
 import { needsNamespaces } from '../../plan/select-runtime.ts';
 import { parseOptions, TIME_MS } from '../../plan/test-options.ts';
-import { enterNamespace } from '../../provision/local/enter-namespace.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
 import type { Observer } from '../../run/run-test.ts';
 import { usableProcessors } from '../../run/scheduler.ts';
 import { testSystem } from '../../run/test-system.ts';
 import { printError } from '../../support/output.ts';
 import { RunPrinter } from '../print.ts';
-import { openProgressView, type ProgressView } from '../progress-view.ts';
+import { openProgressView, restartInNamespaces, type ProgressView } from '../progress-view.ts';
 import type { TestFlags } from '../test-command.ts';
 
 /** Implements `labrys test`, which runs one test and checks its history. */
@@ -59,6 +58,5 @@ export async function prepareProcess(test: Test, view: ProgressView): Promise<vo
     printError(`Installing version ${version}. Later runs will reuse it.\n`);
     return runInstaller(version, command);
   });
-  view.clear();
-  if (await needsNamespaces(test)) enterNamespace();
+  if (await needsNamespaces(test)) restartInNamespaces(view);
 }
