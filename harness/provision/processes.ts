@@ -76,6 +76,15 @@ export async function readFileOf(agent: Agent, pid: number | 'self', path: strin
   return decode(content).toString();
 }
 
+/** Returns the ID that the kernel chose when it booted, or an empty string if the system has none. */
+export function bootId(): string {
+  try {
+    return readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
+  } catch {
+    return '';
+  }
+}
+
 /**
  * Returns a string that identifies a file or a namespace among those of all running machines, or `undefined` if the
  * path does not exist. It consists of the kernel's boot ID, the device number and the inode number.
@@ -83,8 +92,7 @@ export async function readFileOf(agent: Agent, pid: number | 'self', path: strin
 export function identityOf(path: string): string | undefined {
   try {
     const { dev, ino } = statSync(path, { bigint: true });
-    const boot = process.platform === 'linux' ? readFileSync('/proc/sys/kernel/random/boot_id', 'utf8') : '';
-    return `${boot.trim()}:${dev}:${ino}`;
+    return `${bootId()}:${dev}:${ino}`;
   } catch {
     return undefined;
   }

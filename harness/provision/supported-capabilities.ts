@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { cacheFolder } from '../agent/native/build.ts';
 import type { Capability } from '../runtime.ts';
 import { versionOf } from '../support/version.ts';
+import { bootId } from './processes.ts';
 
 /** How long a record is kept, so that the records of earlier boots do not accumulate. */
 const KEPT_MS = 7 * 24 * 3_600_000;
@@ -18,14 +19,15 @@ export const readProc = (path: string): Promise<string> => readFile(`/proc/${pat
 
 /**
  * Returns the capabilities that have worked on the machine with this description, since the last boot and with this
- * version of Labrys. Each is recorded as an empty file in the user's cache directory. Rejects if there is no such
+ * version of Labrys. Each is recorded as an empty file in the user's cache directory. Throws if there is no such
  * directory.
  */
-export async function supportedCapabilities(
-  machine: unknown,
-): Promise<{ has(capability: Capability): boolean; add(capability: Capability): void }> {
+export function supportedCapabilities(machine: unknown): {
+  has(capability: Capability): boolean;
+  add(capability: Capability): void;
+} {
   const folder = cacheFolder('supported');
-  const everything = JSON.stringify([machine, versionOf(), await readProc('sys/kernel/random/boot_id')]);
+  const everything = JSON.stringify([machine, versionOf(), bootId()]);
   const prefix = join(folder, createHash('sha256').update(everything).digest('hex').slice(0, 32));
   return {
     has: (capability) => existsSync(`${prefix}-${capability}`),

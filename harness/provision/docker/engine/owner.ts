@@ -1,6 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, readlinkSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { bootId } from '../../processes.ts';
 
 /**
  * Identifies the harness process that created a resource, in the form `machine/boot/pid-namespace/pid/start`. It is
@@ -31,7 +32,7 @@ function machine(): string {
   return read('/etc/machine-id') || hostname().replaceAll('/', '-');
 }
 
-const boot = (): string => read('/proc/sys/kernel/random/boot_id').slice(0, 8) || 'boot';
+const boot = (): string => bootId().slice(0, 8) || 'boot';
 
 function pidNamespace(): string {
   return existsSync('/proc/self/ns/pid') ? readlinkSync('/proc/self/ns/pid').replace(/\D/g, '') : '0';
