@@ -90,26 +90,37 @@ const BROKEN = new RegExp(
     .map(({ source }) => source)
     .join('|'),
 );
+const ROUTINE_STATUS = ROUTINE_STATUSES.join('|');
 /** Matches the messages of a program that could not reach a service, or that was told to try again later. */
 const UNREACHABLE = new RegExp(
   [
     /connection (refused|reset|timed out|aborted)|\bE(CONNREFUSED|CONNRESET|NOTFOUND|HOSTUNREACH|TIMEDOUT)\b/,
     /could not resolve host|failed to connect|no route to host|closed (the )?connection|socket hang up|other side closed/,
     /\bcurl: \((6|7|18|28|52|55|56)\)|read timed out/,
-    /(returned error:|HTTP Error|HTTP\/[\d.]+|\bstatus( code)?:?) (5\d\d|408|409|423|425|429)\b|\b5\d\d Server Error/,
-    /service unavailable|bad gateway|gateway time-?out|too many requests/,
+    new RegExp(
+      `(returned error:|HTTP Error|HTTP/[\\d.]+|\\bstatus( code)?:?) (5\\d\\d|408|${ROUTINE_STATUS})\\b`,
+    ),
+    /\b5\d\d Server Error|service unavailable|bad gateway|gateway time-?out|too many requests/,
   ]
     .map(({ source }) => source)
     .join('|'),
   'i',
 );
 /** Matches the many other ways in which a driver command may say that one of its requests did not succeed. */
-const FAILED_REQUEST =
-  /connect(?!ed)|(dis|not |n’t |n't )connected|time(d |-)?out|deadline|unavailable|unreachable|refused|broken pipe|socket|\bEOF\b|\bno (reply|response|answer)|\bcurl: \(|HTTP ?Error|shutting down|starting up|try again|\b(got|returned|answered|HTTP|code) (000|50[0234]|409|423|425|429)\b/i;
+const FAILED_REQUEST = new RegExp(
+  [
+    /connect(?!ed)|(dis|not |n’t |n't )connected|time(d |-)?out|deadline|unavailable|unreachable|refused|broken pipe/,
+    /socket|\bEOF\b|\bno (reply|response|answer)|\bcurl: \(|HTTP ?Error|shutting down|starting up|try again/,
+    new RegExp(`\\b(got|returned|answered|HTTP|code) (000|50[0234]|${ROUTINE_STATUS})\\b`),
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+  'i',
+);
 
 /** Matches the messages of a program that received a status that is normal for a healthy system. */
 const ROUTINE = new RegExp(
-  `(returned error:|HTTP Error|HTTP/[\\d.]+|\\b(status( code)?:?|got|returned|answered|HTTP|code)) (${ROUTINE_STATUSES.join('|')})\\b|too many requests`,
+  `(returned error:|HTTP Error|HTTP/[\\d.]+|\\b(status( code)?:?|got|returned|answered|HTTP|code)) (${ROUTINE_STATUS})\\b|too many requests`,
   'i',
 );
 
