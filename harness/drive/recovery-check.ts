@@ -1,8 +1,8 @@
 import type { Operations } from 'knossos-js';
-import { AFTERMATH_NS } from 'knossos-js/authoring';
 import type { Phase } from '../record/plan.ts';
 import type { OperationGenerator } from '../workload.ts';
 import type { Node } from '../runtime.ts';
+import { aftermathOf, isNoAnswer, LATE_ANSWER_NS } from '../support/error-kinds.ts';
 import type { ClientPrograms } from './client-programs.ts';
 import type { Nemesis } from './nemesis.ts';
 import { extendedWhileBusy, isOverloaded } from './ready.ts';
@@ -182,12 +182,14 @@ export class RecoveryCheck {
   /** True if errors have occurred since the last fault, and it is too early to tell whether they have stopped. */
   get #mayStillErr(): boolean {
     const { working, time, system } = this.#request;
-    const { invokedAt, endedAt, successesSince } = working.lastError;
-    const aftermathNs = Math.max(AFTERMATH_NS, 2e9 * (system.electionSeconds ?? 0));
+    const { invokedAt, endedAt, successesSince, message } = working.lastError;
+    // It takes longer to learn that a request was lost than that it failed.
+    const delayNs = isNoAnswer(message) ? endedAt - invokedAt + LATE_ANSWER_NS : 0;
     return (
       invokedAt >= this.#healedAt &&
-      time.now() < this.#healedAt + aftermathNs + pastAftermathNs &&
-      (successesSince < withoutErrors.operations || time.now() < endedAt + withoutErrors.ns)
+      time.now() < this.#healedAt + aftermathOf(system.electionSeconds) + pastAftermathNs + delayNs &&
+      (successesSince < withoutErrors.operations ||
+        time.now() < endedAt + Math.max(withoutErrors.ns, endedAt - invokedAt))
     );
   }
 

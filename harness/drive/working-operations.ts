@@ -41,10 +41,10 @@ export class WorkingOperations {
   /** The outcomes, by the name of the operation and then by the node to which the client was connected. */
   readonly #outcomes = new Map<string, Map<string, Outcomes>>();
   /**
-   * The latest error that was not a refusal: when its operation was invoked and ended, and how many have succeeded
-   * since.
+   * The latest error that was not a refusal: when its operation was invoked and ended, how many have succeeded since,
+   * and its message.
    */
-  readonly lastError = { invokedAt: -Infinity, endedAt: -Infinity, successesSince: 0 };
+  readonly lastError = { invokedAt: -Infinity, endedAt: -Infinity, successesSince: 0, message: '' };
 
   succeeded(name: string, node: string, invokedAt: number, hadFaults: boolean): void {
     const outcomes = this.#at(name, node);
@@ -55,19 +55,12 @@ export class WorkingOperations {
   }
 
   /** @param isNormal Whether a healthy system may fail in this way, for example by refusing the operation. */
-  failed(
-    name: string,
-    node: string,
-    invokedAt: number,
-    now: number,
-    error: string | undefined,
-    isNormal = true,
-  ): void {
+  failed(name: string, node: string, invokedAt: number, now: number, error: string, isNormal: boolean): void {
     const outcomes = this.#at(name, node);
     if (!isNormal) {
       outcomes.hasErred = true;
       if (invokedAt >= this.lastError.invokedAt)
-        Object.assign(this.lastError, { invokedAt, endedAt: now, successesSince: 0 });
+        Object.assign(this.lastError, { invokedAt, endedAt: now, successesSince: 0, message: error });
     }
     outcomes.lastFailure = Math.max(outcomes.lastFailure, invokedAt);
     outcomes.failedAt = now;

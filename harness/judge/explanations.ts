@@ -6,7 +6,7 @@
 import type { Disturbance } from 'knossos-js';
 import { AFTERMATH_NS, isCloseTo, type Occasion } from 'knossos-js/authoring';
 import { annotationsNamed, type Annotation, type AnnotationNamed } from '../record/annotations.ts';
-import { isNoAnswer, kindOfError, soundsLikeDamage } from '../support/error-kinds.ts';
+import { aftermathOf, isNoAnswer, kindOfError, soundsLikeDamage } from '../support/error-kinds.ts';
 import type { Plan } from '../record/plan.ts';
 import { disturbingFaults, recordedFaults } from '../record/recorded-faults.ts';
 import type { Unexplained } from '../record/result.ts';
@@ -33,10 +33,10 @@ const AFTER_STALL_NS = 3e9;
 /**
  * Returns the periods in which faults or crashes may have affected the nodes. Network faults and scenarios can affect
  * more nodes than their annotations list. A failed injection is assumed to last forever, because its effects are
- * unknown and nothing has undone them. If the system's elections are slow, the aftermath of a fault has room for two.
+ * unknown and nothing has undone them.
  */
 export function disturbancesIn(annotations: readonly Annotation[], electionSeconds = 0): Disturbance[] {
-  const aftermath = 2 * electionSeconds * 1e9;
+  const aftermath = aftermathOf(electionSeconds);
   const faults = disturbingFaults(recordedFaults(annotations)).map((fault): Disturbance => {
     const { from, to = Infinity, nodes, needs = [], isScenario, tookEffect, evidence } = fault;
     if (!tookEffect && evidence.outcome === 'indeterminate')

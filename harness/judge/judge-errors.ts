@@ -2,7 +2,7 @@ import type { History } from 'knossos-js';
 import { AFTERMATH_NS } from 'knossos-js/authoring';
 import { FAIL, OK } from 'knossos-js/results';
 import { annotationsNamed, type Annotation } from '../record/annotations.ts';
-import { isNoAnswer, soundsLikeDamage } from '../support/error-kinds.ts';
+import { isNoAnswer, LATE_ANSWER_NS, soundsLikeDamage } from '../support/error-kinds.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { countWithoutEvaluations } from './evaluations.ts';
 import { type Explanations, type Mishap } from './explanations.ts';
@@ -20,8 +20,6 @@ export interface ErrorOptions extends Partial<Pick<AnyWorkload, 'ignoreLateAnswe
 
 /** How long a node may still report errors after it has first served an operation, in nanoseconds. */
 const WARM_UP_NS = 1e9;
-/** A timeout shows that a request was lost only if Labrys waited this much longer for a late answer, in nanoseconds. */
-const PATIENCE_NS = 3e9;
 /**
  * Some errors are probably just slow responses: those that a busy machine may have caused, and timeouts after which
  * Labrys did not wait for a late answer, as at the end of a phase. They need no other explanation unless they exceed
@@ -56,7 +54,10 @@ export function judgeErrors(
   const isTimeout = errors.map(isNoAnswer);
   const isStartingUp = startOf(history);
   const stop = annotationsNamed(annotations, 'interrupted')[0] ? lastCallOf(history) : Infinity;
+  // Labrys waits for late answers until the end of the main phase, and again until the end of the recovery check.
   const mainEnd = phases.find(({ what }) => what !== 'main')?.time ?? -Infinity;
+  const recoveryEnd = phases.find(({ what }) => what === 'final')?.time ?? -Infinity;
+  const waitedUntil = (from: number): number => (from < mainEnd ? mainEnd : recoveryEnd);
   const found = { unexplained: [] as Mishap[], violations: [] as Mishap[], slow: [] as Mishap[] };
   for (let id = 0; id < length; id++) {
     if (outcome[id] === OK) continue;
@@ -75,7 +76,8 @@ export function judgeErrors(
       outcome[id] === FAIL ? !isTimeout[index] && !unexpected.has(message) : routine.has(message);
     if (!isDamage[index] && (isRefusal || isStartingUp(id) || to >= stop)) continue;
     if (explanations.explains(mishap)) continue;
-    const wasAwaited = !ignoreLateAnswers.includes(what) && mainEnd >= from + deadlineMs * 1e6 + PATIENCE_NS;
+    const wasAwaited =
+      !ignoreLateAnswers.includes(what) && waitedUntil(from) >= from + deadlineMs * 1e6 + LATE_ANSWER_NS;
     const maybeSlow = (isTimeout[index] && !wasAwaited) || explanations.mayBeMachine(mishap);
     (maybeSlow ? found.slow : found.unexplained).push(mishap);
   }

@@ -1,4 +1,14 @@
 /** Describes the error messages in a history, for the driver that writes them and the code that reads them. */
+import { AFTERMATH_NS } from 'knossos-js/authoring';
+
+/**
+ * Returns how long a fault still explains errors after it has ended, in nanoseconds. If the system's elections are slow,
+ * this leaves room for two of them.
+ */
+export const aftermathOf = (electionSeconds = 0): number => Math.max(AFTERMATH_NS, 2e9 * electionSeconds);
+
+/** A timeout shows that a request was lost only if Labrys waited this much longer for a late answer, in nanoseconds. */
+export const LATE_ANSWER_NS = 3e9;
 
 /** Returns the error message for an operation that has received no response for `ms` milliseconds. */
 export const noAnswerIn = (ms: number): string => `no answer in ${ms} ms`;

@@ -167,6 +167,12 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     verdict: 'pass',
   },
   {
+    behavior: 'sheds-load',
+    about: 'Every fourth order gets 503 at all times, and the system lists that in its `expectedErrors`.',
+    restarts: true,
+    verdict: 'pass',
+  },
+  {
     behavior: 'redirects',
     workload: 'commands',
     about: 'An order is redirected to another service with 307, and then to its result with 303.',
@@ -235,6 +241,17 @@ done`,
     },
     verdict: 'undecided',
     says: /at api2/,
+  },
+  {
+    behavior: 'plain',
+    about:
+      'A check fails because it expected 409 and got 200. The expected status is not mistaken for a refusal.',
+    scripts: {
+      finally_refused: `code=$(curl -sS --max-time 5 -o /dev/null -w '%{http_code}' -X POST ${FIRST}) || exit
+[ "$code" = 409 ] || { echo "expected status 409, got $code"; exit 1; }`,
+    },
+    verdict: 'violation',
+    says: /expected status 409, got 200/,
   },
   {
     behavior: 'limits-rate',

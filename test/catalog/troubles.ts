@@ -74,6 +74,12 @@ export const TROUBLES: readonly Trouble[] = [
     UNEXPLAINED,
     'From 1.5 s after a restart on, one request in four fails for good.',
   ),
+  doubts(
+    'hangs-after-restart',
+    RESTARTS,
+    /no answer/,
+    'After a restart, one request in seven is never answered.',
+  ),
   doubts('never-writes', RESTARTS, /no write succeeded/, 'Every write is refused from the start.'),
   doubts('login-damaged', RESTARTS, /users is corrupt/, 'Opening one of the clients reports damaged data.'),
   doubts(

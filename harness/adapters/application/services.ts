@@ -126,7 +126,8 @@ export function servicesFor(
     const { status, statusText, headers } = response;
     exchanges.mayBeCutOff ||= !headers.has('content-length') && !headers.has('transfer-encoding');
     const text = quote(Buffer.from(body).toString('utf8', 0, 4 * MAX_QUOTE));
-    const answer = `${request.method} ${request.target} returned ${status} ${text}`.trimEnd();
+    const how = mayBeDone ? 'was redirected to a page that returned' : 'returned';
+    const answer = `${request.method} ${request.target} ${how} ${status} ${text}`.trimEnd();
     if (status >= 500) {
       const error = new StatusError(answer, status);
       exchanges.failed(request, error);

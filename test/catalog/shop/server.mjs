@@ -62,6 +62,7 @@ function api() {
     if (behavior === 'stays-locked' && isBack()) return [409, 'the table is locked'];
     if (behavior === 'half-forbidden' && isBack() && writes % 2 === 0) return [403, 'not allowed'];
     if (behavior === 'one-has-no-route' && name === 'api2') return [404, 'no such route'];
+    if (behavior === 'sheds-load' && writes % 4 === 0) return [503, 'the shop is shedding load'];
     if (behavior === 'no-route') return [404, 'no such route'];
     if (behavior === 'loses-sessions' && writes % 5 === 0) return [401, 'who are you?'];
     if (behavior === 'keys-in-memory')

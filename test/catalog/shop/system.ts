@@ -33,6 +33,7 @@ export default defineSystem({
   ports: { http: 8080 },
   options: { behavior: { about: 'what the shop does wrong, or does in an unusual way', default: 'plain' } },
   roles: { names: ['db', 'api'], of: async ({ name }) => (name === 'db' ? 'db' : 'api') },
+  expectedErrors: [/shedding load/],
   serves: ({ name }) => name !== 'db',
   recipe: (self, [db], { options }) => ({
     command: [
