@@ -216,14 +216,14 @@ export class Load {
 
   /**
    * Runs a phase until its time is up, its generator is exhausted or the signal is aborted, and then waits until all of
-   * its operations have completed or passed their deadlines. Late responses are still recorded until the next phase
+   * its operations have completed or passed their deadlines. Late responses are still recorded until the final phase
    * begins. Rejects if the history cannot be written or a plug-in throws an error.
    */
   async run(phase: Phase, source: OperationGenerator<Operations>, signal: AbortSignal): Promise<void> {
     if (this.#failure) throw this.#failure;
     // Stop waiting for late responses, because the checks of the final operations assume that all earlier operations
     // have ended.
-    void this.#lateAnswers.stop();
+    if (phase.name === 'final') void this.#lateAnswers.stop();
     for (const worker of this.#workers) worker.done = false;
     // Sessions may have moved, so send the workers back to their own nodes. Every node needs clients for the final
     // reads.

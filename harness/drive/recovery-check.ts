@@ -136,7 +136,7 @@ export class RecoveryCheck {
    * healed, and all nodes must be ready.
    */
   async run(phase: Phase, source: OperationGenerator<Operations>): Promise<void> {
-    const { plan, runLoad } = this.#request;
+    const { plan } = this.#request;
     // Skip the check for applications, which may legitimately reject all further actions, for example because they are
     // out of stock.
     if (this.#request.workload.hasProperties) return;
@@ -144,6 +144,28 @@ export class RecoveryCheck {
     const outages = plan.outages && !this.#request.system.needsEveryNode ? await this.#nodesToKill() : [];
     const isWell = this.#lastWriteAt > this.#healedAt && this.#broken().length === 0 && !this.#mayStillErr;
     if (outages.length === 0 && isWell) return;
+    let mayWork = await this.#withLoad(phase, source, async () => {
+      const seconds = this.#extended(recoverySeconds);
+      if (!(await this.#acknowledgesWrite(seconds))) {
+        this.recordFailure(`no write succeeded within ${seconds} s after all faults were healed`);
+        return false;
+      }
+      for (const node of outages) if (!(await this.#toleratesLossOf(node))) return false;
+      await this.#untilAllWork(seconds);
+      return await this.#untilErrorsStop();
+    });
+    // Requests that hang become errors only at their deadlines, which may pass while the load is ending.
+    while (mayWork && this.#mayStillErr)
+      mayWork = await this.#withLoad(phase, source, () => this.#untilErrorsStop());
+  }
+
+  /** Generates load until `watch` has ended, and resolves with its result when the last operation has ended too. */
+  async #withLoad(
+    phase: Phase,
+    source: OperationGenerator<Operations>,
+    watch: () => Promise<boolean>,
+  ): Promise<boolean> {
+    const { plan, time, runLoad, stopLoad } = this.#request;
     let ended = false;
     const load = runLoad(
       { name: 'main', perSecond: phase.perSecond, faultsAllowed: false },
@@ -151,22 +173,25 @@ export class RecoveryCheck {
         next: (turn) => (ended ? 'done' : source.next(turn)),
         ...(source.observe && { observe: (event) => source.observe?.(event) }),
       },
-    ).finally(() => (this.#exhausted = true));
+    ).finally(() => (this.#exhausted = !ended));
     try {
-      const seconds = this.#extended(recoverySeconds);
-      if (!(await this.#acknowledgesWrite(seconds)))
-        return this.recordFailure(`no write succeeded within ${seconds} s after all faults were healed`);
-      for (const node of outages) if (!(await this.#toleratesLossOf(node))) return;
-      await this.#untilAllWork(seconds);
-      const { time, signal } = this.#request;
-      while (this.#mayStillErr && !signal.aborted && !this.#exhausted)
-        await time.sleep(pollMs, signal).catch(() => {});
+      return await watch();
     } finally {
       ended = true;
       // A client that cannot connect never asks for an operation, so it never learns that the load has ended.
-      const timer = this.#request.time.after(plan.deadlineMs + untriedMs, () => this.#request.stopLoad());
+      const timer = time.after(plan.deadlineMs + untriedMs, stopLoad);
       await load.finally(() => timer.cancel());
     }
+  }
+
+  /** Waits until errors have stopped or are no longer explained. Returns false if the load cannot go on. */
+  async #untilErrorsStop(): Promise<boolean> {
+    const { time, signal } = this.#request;
+    while (!signal.aborted && !this.#exhausted) {
+      if (!this.#mayStillErr) return true;
+      await time.sleep(pollMs, signal).catch(() => {});
+    }
+    return false;
   }
 
   get #healedAt(): number {
@@ -188,8 +213,7 @@ export class RecoveryCheck {
     return (
       invokedAt >= this.#healedAt &&
       time.now() < this.#healedAt + aftermathOf(system.electionSeconds) + pastAftermathNs + delayNs &&
-      (successesSince < withoutErrors.operations ||
-        time.now() < endedAt + Math.max(withoutErrors.ns, endedAt - invokedAt))
+      (successesSince < withoutErrors.operations || time.now() < endedAt + withoutErrors.ns)
     );
   }
 

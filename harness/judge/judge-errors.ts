@@ -22,7 +22,7 @@ export interface ErrorOptions extends Partial<Pick<AnyWorkload, 'ignoreLateAnswe
 const WARM_UP_NS = 1e9;
 /**
  * Some errors are probably just slow responses: those that a busy machine may have caused, and timeouts after which
- * Labrys did not wait for a late answer, as at the end of a phase. They need no other explanation unless they exceed
+ * Labrys did not wait for a late answer, as at the end of the load. They need no other explanation unless they exceed
  * both this count and this fraction of the operations.
  */
 const MAX_SLOW = { operations: 10, share: 0.1 };
@@ -54,10 +54,8 @@ export function judgeErrors(
   const isTimeout = errors.map(isNoAnswer);
   const isStartingUp = startOf(history);
   const stop = annotationsNamed(annotations, 'interrupted')[0] ? lastCallOf(history) : Infinity;
-  // Labrys waits for late answers until the end of the main phase, and again until the end of the recovery check.
-  const mainEnd = phases.find(({ what }) => what !== 'main')?.time ?? -Infinity;
-  const recoveryEnd = phases.find(({ what }) => what === 'final')?.time ?? -Infinity;
-  const waitedUntil = (from: number): number => (from < mainEnd ? mainEnd : recoveryEnd);
+  // Labrys waits for late answers until the final phase begins.
+  const waitedUntil = phases.find(({ what }) => what === 'final' || what === 'end')?.time ?? -Infinity;
   const found = { unexplained: [] as Mishap[], violations: [] as Mishap[], slow: [] as Mishap[] };
   for (let id = 0; id < length; id++) {
     if (outcome[id] === OK) continue;
@@ -77,7 +75,7 @@ export function judgeErrors(
     if (!isDamage[index] && (isRefusal || isStartingUp(id) || to >= stop)) continue;
     if (explanations.explains(mishap)) continue;
     const wasAwaited =
-      !ignoreLateAnswers.includes(what) && waitedUntil(from) >= from + deadlineMs * 1e6 + LATE_ANSWER_NS;
+      !ignoreLateAnswers.includes(what) && waitedUntil >= from + deadlineMs * 1e6 + LATE_ANSWER_NS;
     const maybeSlow = (isTimeout[index] && !wasAwaited) || explanations.mayBeMachine(mishap);
     (maybeSlow ? found.slow : found.unexplained).push(mishap);
   }
