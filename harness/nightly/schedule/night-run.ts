@@ -31,8 +31,14 @@ import { NightReports } from '../reports/night-reports.ts';
 import type { NightTest } from './read-tests.ts';
 import { removeIfFull } from '../../record/full-disk.ts';
 import { checkInterruptedRuns, runGuarded, type Ended, type TestRequest } from './run-guarded.ts';
-import type { NightBudget } from './budget.ts';
-import { Search, triedTests, type SeedTest, type SeedTrial } from './search-seeds.ts';
+import {
+  fitsAnotherSeed,
+  timeForFirstSeed,
+  timeForSeeds,
+  type NightBudget,
+  type SeedCost,
+} from './budget.ts';
+import { Search, triedTests, type SeedTrial } from './search-seeds.ts';
 import type { NightRecord } from '../campaign/night-record.ts';
 import { runInTerminal } from '../reports/terminal.ts';
 import { withSeed } from '../../support/shell-words.ts';
@@ -54,12 +60,6 @@ const CONFIRMATION_MS = 5 * 60_000;
 const TURN_MS = 10_000;
 /** How often progress is printed while a test is being simulated with many seeds. */
 const PROGRESS_MS = 60_000;
-/**
- * A simulated test first tries many seeds in memory, and then reruns one of them to record it. The rerun is assumed to
- * take this many times as long as the slowest simulation, because a recorded run also starts a new process, checks more
- * models and writes a report.
- */
-const RECORDING_MARGIN = 3;
 
 interface NightRequest {
   readonly record: NightRecord;
@@ -75,26 +75,32 @@ interface NightRequest {
   readonly interrupted: Interrupts;
 }
 
-interface Job {
-  readonly test: NightTest;
-  readonly seed: number;
-  /**
-   * A swarm consists of several tests. If the job is for a swarm, these options select which of them to run and record.
-   */
-  readonly options?: TestOptions;
-  /**
-   * The result of simulating this test and seed in memory, if that has been done. The job then reruns the simulation in
-   * order to record it. Such a job may run even after the deadline for starting new tests has passed.
-   */
-  readonly tried?: SeedTrial;
-  /** True if the job's seed showed a violation in an earlier nightly run. */
-  readonly isRepetition?: boolean;
-  /**
-   * True if this job reruns and records one simulation to represent all of the test's in-memory simulations. Only a
-   * second Ctrl-C interrupts such a job.
-   */
-  readonly isLast?: boolean;
-}
+/** A run to record: a test, its seed, and the reason for running it. */
+type Job = { readonly test: NightTest; readonly seed: number } & (
+  | {
+      /** Runs the test with a new seed. For a simulated swarm, the test to record has yet to be selected. */
+      readonly kind: 'new';
+    }
+  | {
+      /** Runs a seed that showed a violation in an earlier nightly run. */
+      readonly kind: 'repetition';
+      /** The options of the swarm's test that found the violation, or `undefined` to run the whole test again. */
+      readonly options: TestOptions | undefined;
+    }
+  | {
+      /** Reruns a test that failed in memory, in order to confirm the failure. It may start after the budget is spent. */
+      readonly kind: 'confirmation';
+      readonly tried: SeedTrial;
+    }
+  | {
+      /**
+       * Reruns one simulation to represent all of the test's in-memory simulations. It may start after the budget is
+       * spent, and only a second Ctrl-C interrupts it.
+       */
+      readonly kind: 'representative';
+      readonly tried: SeedTrial;
+    }
+);
 
 /**
  * A unit of work for one test, such as running it with a new seed. These units are scheduled round-robin across the
@@ -213,16 +219,11 @@ export class NightRun {
     }
   }
 
-  /**
-   * The time that is left for trying new seeds, or infinity if there is no budget. Some time is reserved, because each
-   * test that was simulated in memory still needs one recorded run at the end.
-   */
+  /** The time that is left for trying new seeds. See {@link timeForSeeds}. */
   get #remainingMs(): number {
     const { budget, scheduler } = this.#request;
-    const recordings = [...this.#searches.values()].map(({ search }) => search.longestMs);
-    const sideBySideMs = recordings.reduce((sum, ms) => sum + ms, 0) / scheduler.processors;
-    const recordingMs = RECORDING_MARGIN * Math.max(sideBySideMs, ...recordings);
-    return Math.min(budget.untilSpentMs, budget.untilOverdueMs - recordingMs);
+    const longestMs = [...this.#searches.values()].map(({ search }) => search.longestMs);
+    return timeForSeeds(budget, longestMs, scheduler.processors);
   }
 
   /** Returns how long the latest run of a test took, or `undefined` if it has never run. */
@@ -234,13 +235,10 @@ export class NightRun {
   #hasTimeForSeed(test: NightTest): boolean {
     if (test.problem !== undefined || this.#wrong.has(test) || this.#isStopped || this.#stop.aborted)
       return false;
-    // A new test is not repeated until its first run has ended, because its duration is unknown until then.
-    if (!isSimulated(test)) return this.#remainingMs > (this.#runMs(test) ?? Infinity);
-    // Do not simulate a second seed until the simulation of the first has finished, because the two would slow each
-    // other down on a busy machine. Swarms are exempt, because simulating even one seed of a swarm takes too long to
-    // wait for.
-    const { lastMs } = this.#searchOf(test).search;
-    return this.#remainingMs > lastMs && (lastMs > 0 || isDivided(test));
+    const cost: SeedCost = isSimulated(test)
+      ? { kind: isDivided(test) ? 'swarm' : 'simulation', lastMs: this.#searchOf(test).search.lastMs }
+      : { kind: 'real', lastMs: this.#runMs(test) };
+    return fitsAnotherSeed(this.#remainingMs, cost);
   }
 
   /**
@@ -263,7 +261,7 @@ export class NightRun {
   async #runNewSeed(test: NightTest): Promise<TrendLine | undefined> {
     // An invalid command line takes no time to report, so it is reported even if the budget is spent.
     if ((test.problem === undefined ? this.#stop : this.#request.interrupted.stop).aborted) return undefined;
-    return this.#runJob({ test, seed: this.#nextSeed(test) });
+    return this.#runJob({ kind: 'new', test, seed: this.#nextSeed(test) });
   }
 
   /**
@@ -279,10 +277,11 @@ export class NightRun {
     // A swarm with a seeded bug has no time limit other than the budget, because it needs all of its tests to find the
     // bug.
     else if (test.options.bug !== undefined) await this.#trySeed(test, Infinity);
-    // Limit the time for the first seed, because the other tests need their share of the budget, and it is not yet
-    // known how long it will take to record a run of this test.
     else
-      await this.#trySeed(test, this.#remainingMs / Math.max(2, this.#tests.length / scheduler.processors));
+      await this.#trySeed(
+        test,
+        timeForFirstSeed(this.#remainingMs, this.#tests.length, scheduler.processors),
+      );
     while (performance.now() < until && this.#hasTimeForSeed(test)) await this.#trySeed(test);
     if (performance.now() < state.printedMs + PROGRESS_MS || !this.#hasTimeForSeed(test)) return;
     state.printedMs = performance.now();
@@ -312,7 +311,7 @@ export class NightRun {
       if (tests.length === 0 || this.#request.interrupted.stop.aborted) return;
       const tried = recordedOf(tests);
       let line: TrendLine | undefined;
-      const job = { test, seed, tried, options: tried.options };
+      const job = { kind: 'confirmation', test, seed, tried } as const;
       const isReal = await search.recordIfNew(tried, async () => {
         line = await this.#recordFailure(job);
         return !(tried.hasReused && line !== undefined && !isFailure(line));
@@ -348,7 +347,7 @@ export class NightRun {
    * Reruns a test that failed when it was simulated in memory, this time in a new process with fresh threads. A
    * violation is reported only if the rerun reproduces it.
    */
-  async #recordFailure(job: Job & SeedTest): Promise<TrendLine | undefined> {
+  async #recordFailure(job: Extract<Job, { kind: 'confirmation' }>): Promise<TrendLine | undefined> {
     const { tried, seed } = job;
     const line = await this.#record(job);
     if (line === undefined || this.#request.interrupted.stop.aborted || line.budgetEndedBefore) return line;
@@ -367,7 +366,7 @@ export class NightRun {
     // Perform this short run even after the first Ctrl-C, because the reports would otherwise not show that the test
     // passed.
     if (representative !== undefined && !this.#request.interrupted.abandon.aborted)
-      await this.#runJob({ test, ...representative, options: representative.tried.options, isLast: true });
+      await this.#runJob({ kind: 'representative', test, ...representative });
     this.#recordFigures(test);
   }
 
@@ -375,7 +374,7 @@ export class NightRun {
   async #noteTestsWithoutTime(): Promise<void> {
     if (this.#request.interrupted.stop.aborted) return;
     for (const test of this.#tests.filter((one) => !this.#last.has(one.test))) {
-      const job = { test, seed: this.#seeds.get(test) ?? this.#nextSeed(test) };
+      const job: Job = { kind: 'new', test, seed: this.#seeds.get(test) ?? this.#nextSeed(test) };
       await this.#followUp(job, this.#outOfTime(job));
     }
   }
@@ -400,7 +399,7 @@ export class NightRun {
       while (isAbsent() && this.#earlier.runsOf(test.test, seed) < (isExact(test) ? 1 : REPLAYS)) {
         const expectedMs = this.#runMs(test) ?? 0;
         if (this.#stop.aborted || this.#remainingMs < expectedMs) return;
-        const line = await this.#runJob({ test, seed, options, isRepetition: true });
+        const line = await this.#runJob({ kind: 'repetition', test, seed, options });
         if (line === undefined || line.verdict === 'could-not-run') return;
       }
     }
@@ -482,7 +481,7 @@ export class NightRun {
     if (line.verdict === 'violation' && this.#request.stopOnViolation && !isKnown(line, record.plan))
       this.#isStopped = true;
     this.#earlier.add(line);
-    if (line.verdict === 'pass' && !job.isRepetition) this.#keepOnly(line);
+    if (line.verdict === 'pass' && job.kind !== 'repetition') this.#keepOnly(line);
     // Write the reports now, so that they show a violation without waiting for the runs that try to reproduce it.
     await this.#reports.write();
     return line;
@@ -499,7 +498,7 @@ export class NightRun {
     const isExpected = isKnown(line, record.plan) || line.bug !== undefined;
     if (line.verdict === 'violation' && !isExpected && !this.#stop.aborted) {
       const replays =
-        job.isRepetition || isExact(job.test)
+        job.kind === 'repetition' || isExact(job.test)
           ? undefined
           : await this.#replay(line, job).catch(() => undefined);
       if (replays) record.add((line = { ...line, replays }));
@@ -544,15 +543,15 @@ export class NightRun {
     const { test, seed } = job;
     const { record, interrupted, seconds, budget, scheduler, stopOnViolation } = this.#request;
     const { results, plan } = record;
-    if (test.problem !== undefined) return this.#withoutRun({ test, seed }, test.problem);
+    if (test.problem !== undefined) return this.#withoutRun(job, test.problem);
     // If the simulation passed in memory, start the recorded rerun only if it can finish within the budget. If the
     // simulation failed, start the rerun as long as any time is left, because the failure needs to be confirmed.
-    const isPass = job.isLast && job.tried?.verdict === 'pass';
+    const isPass = job.kind === 'representative' && job.tried.verdict === 'pass';
     const neededMs = isPass ? this.#searchOf(test).search.longestMs : 0;
     if (budget.untilOverdueMs <= neededMs) return this.#outOfTime(job);
     const start = performance.now();
     const selected = await this.#select(job);
-    if (job.tried === undefined && this.#stop.aborted) {
+    if (!isRerun(job) && this.#stop.aborted) {
       if (selected?.verdict !== 'violation' || !budget.spent.aborted) return undefined;
       const command = localCommand(withSeed(test.test, seed));
       return this.#withoutRun(
@@ -588,10 +587,10 @@ export class NightRun {
     if (ended.run === undefined && interrupted.stop.aborted) return undefined;
     // If `ended.run` is undefined, the run never started. Its process may have been interrupted while it was still
     // loading, in which case it exits at once. Treat such a run as having been cut short.
-    const isCutShort = ended.isCutShort || (ended.run === undefined && job.tried === undefined);
+    const isCutShort = ended.isCutShort || (ended.run === undefined && !isRerun(job));
     if (isCutShort && budget.spent.aborted) return this.#outOfTime(job, ended.run);
     seconds.set(test.test, (performance.now() - start) / 1000);
-    if (ended.verdict === undefined) return this.#withoutRun({ test, seed }, ended.sentence, ended.run);
+    if (ended.verdict === undefined) return this.#withoutRun(job, ended.sentence, ended.run);
     // The run has already added its own line to `trend.jsonl`, unless the disk was full.
     const written = record.read().find(({ run }) => run === ended.run);
     if (written !== undefined) return written;
@@ -605,38 +604,33 @@ export class NightRun {
    * returns `undefined`, for example because the simulations failed, the child process that records the run makes the
    * selection instead.
    */
-  async #select({ test, seed, options, tried, isLast }: Job): Promise<Selected | undefined> {
+  async #select(job: Job): Promise<Selected | undefined> {
+    const { test, seed } = job;
     const { scheduler } = this.#request;
     const threads = this.#threads;
-    if (isLast && tried?.verdict === 'pass') {
-      const { verdict, result } = tried;
-      return {
-        options: tried.options,
-        verdict,
-        sentence: result?.sentence,
-        isDistrusted: threads.isDistrusted,
-      };
+    if (job.kind === 'representative' && job.tried.verdict === 'pass') {
+      const { options, verdict, result } = job.tried;
+      return { options, verdict, sentence: result?.sentence, isDistrusted: threads.isDistrusted };
     }
-    if (options !== undefined || !isDivided(test)) return undefined;
+    if (chosenOptionsOf(job) !== undefined || !isDivided(test)) return undefined;
     using searchWorker = scheduler.searchWorker();
     const swarm = { system: test.system, options: { ...test.options, seed } };
     return await selectTest(swarm, { threads, searchWorker, scheduler }).catch(() => undefined);
   }
 
-  #requestOf({
-    test,
-    seed,
-    options,
-    tried,
-    isLast,
-  }: Job): Pick<TestRequest, 'system' | 'options' | 'interrupts'> {
+  #requestOf(job: Job): Pick<TestRequest, 'system' | 'options' | 'interrupts'> {
     const { interrupted, budget } = this.#request;
     const { abandon } = interrupted;
-    const stop = isLast ? abandon : tried ? interrupted.stop : this.#stop;
+    const stops = {
+      new: this.#stop,
+      repetition: this.#stop,
+      confirmation: interrupted.stop,
+      representative: abandon,
+    };
     return {
-      system: test.system,
-      options: options ?? { ...test.options, seed },
-      interrupts: { stop, abandon, kill: budget.overdue },
+      system: job.test.system,
+      options: chosenOptionsOf(job) ?? { ...job.test.options, seed: job.seed },
+      interrupts: { stop: stops[job.kind], abandon, kill: budget.overdue },
     };
   }
 
@@ -646,9 +640,9 @@ export class NightRun {
    */
   #outOfTime(job: Job, run?: string): TrendLine {
     const { record, budget } = this.#request;
-    const { plan, result } = job.tried ?? {};
-    if (plan === undefined || result === undefined)
-      return this.#withoutRun(job, budget.tooShort, run, job.tried ? undefined : 'verdict');
+    if (!isRerun(job)) return this.#withoutRun(job, budget.tooShort, run, 'verdict');
+    const { plan, result } = job.tried;
+    if (plan === undefined || result === undefined) return this.#withoutRun(job, budget.tooShort, run);
     if (run !== undefined) this.#removeFolder(run);
     if (result.verdict === 'violation')
       return this.#withoutRun(
@@ -717,13 +711,14 @@ export class NightRun {
    */
   async #replay({ signatures = [], derivedSeed }: TrendLine, job: Job): Promise<Replays | undefined> {
     // For a swarm, rerun only the test that found the violation.
-    const options = testOfSwarm({ ...job.test.options, seed: job.seed }, derivedSeed);
+    const whole = { ...job.test.options, seed: job.seed };
+    const options = testOfSwarm(whole, derivedSeed) ?? whole;
     await using registration = await registerRun({ run: 'labrys-nightly', folders: [] });
     const results = join(registration.folder, 'results');
     mkdirSync(results);
     let [violations, of] = [0, 0];
     while (of < REPLAYS && this.#remainingMs > (this.#runMs(job.test) ?? 0)) {
-      const ended = await runGuarded({ ...this.#requestOf({ ...job, options }), results });
+      const ended = await runGuarded({ ...this.#requestOf(job), options, results });
       if (ended.verdict === undefined || this.#stop.aborted) break;
       const { plan, result } = await readVerdict(join(results, ended.run));
       of++;
@@ -754,6 +749,15 @@ export class NightRun {
     }
     if (isChanged) await renderRun(join(results, line.run));
   }
+}
+
+/** Returns whether a job reruns a test that has already been simulated in memory. */
+const isRerun = (job: Job): job is Extract<Job, { tried: SeedTrial }> => 'tried' in job;
+
+/** Returns the options of the one test that a job runs, or `undefined` if the job runs a whole test or swarm. */
+function chosenOptionsOf(job: Job): TestOptions | undefined {
+  if (isRerun(job)) return job.tried.options;
+  return job.kind === 'repetition' ? job.options : undefined;
 }
 
 const isSimulated = ({ options, problem }: NightTest): boolean =>
