@@ -155,7 +155,7 @@ export async function violationSoFar(
 }
 
 function subjectOf({ plan, workload, workloadFile }: JudgedTest): NamedSubject {
-  // Fill in the defaults, because older plans do not have the options that were added to the workload later.
+  // Fill in the defaults, because the user may have added options to the workload since the run was recorded.
   const options = { ...workload.defaults, ...plan.workload.options };
   validateOptions(workload, options);
   return {

@@ -54,7 +54,7 @@ export function resultOfFile({
   ];
   const gathered = history ? statisticsOfFile(history, annotations) : emptyStatistics;
   return {
-    schema: 'labrys/result@2',
+    schema: 'labrys/result@3',
     run,
     verdict,
     ...summarize({

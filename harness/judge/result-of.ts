@@ -69,7 +69,7 @@ export function resultOf(judged: ResultInput): Result {
   const violated = checks.find(({ shown }) => shown !== undefined);
   const shown = violated?.shown;
   return {
-    schema: 'labrys/result@2',
+    schema: 'labrys/result@3',
     run: plan.run,
     verdict,
     ...(statistics.unrepeatable !== undefined && {

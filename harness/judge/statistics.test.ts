@@ -50,7 +50,7 @@ function historyOf(
       type: 'mark',
       name: 'fault',
       what: 'pause n1',
-      details: { fault: 'pause', evidence },
+      details: { fault: 'pause', effect: 'n1', needs: ['pause'], evidence },
       about: fault,
     });
     events.push({ time: fault.to, type: 'mark', name: 'heal', what: 'pause n1', about: fault });

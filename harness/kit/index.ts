@@ -3,15 +3,6 @@
  * on the language itself, and needs none of Node's types.
  */
 export * from './kit.ts';
-// These types are also exported under their earlier names, so that existing protocols still compile.
-export type {
-  /** @deprecated Use `HostRandom`. */
-  HostRandom as Random,
-  /** @deprecated Use `ProtocolNode`. */
-  ProtocolNode as Node,
-  /** @deprecated Use `ProtocolSession`. */
-  ProtocolSession as Session,
-} from './kit.ts';
 export {
   highestProposal,
   paxosRules,

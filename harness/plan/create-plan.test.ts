@@ -313,8 +313,8 @@ test('all problems of a plan are reported at once, with their positions', () => 
     'phases: should begin with main',
     'phases[0].faultsAllowed: should be true, because faults are scheduled',
   ]);
-  expect(problemsOfPlan({ ...plan, format: 'labrys/plan@3' })).toEqual([
-    'format: "labrys/plan@3" is from another version of Labrys; this version reads labrys/plan@2',
+  expect(problemsOfPlan({ ...plan, format: 'labrys/plan@9' })).toEqual([
+    'format: "labrys/plan@9" is from another version of Labrys; this version reads labrys/plan@3',
   ]);
   expect(
     problemsOfPlan({ ...plan, seed: -0.5, nodes: ['../n1'], deadlineMs: Infinity, versions: [] }),

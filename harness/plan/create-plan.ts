@@ -73,7 +73,7 @@ export function createPlan(request: PlanRequest): Plan {
   if (request.nemesis === undefined && rate !== 'max')
     requireReached(request.onlyOperations ?? [], (rate * ms) / 1000);
   return {
-    format: 'labrys/plan@2',
+    format: 'labrys/plan@3',
     run: runId(request.now, system.name, workload.name, request.seed),
     system: system.specifier,
     name: system.name,

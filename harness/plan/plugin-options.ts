@@ -1,4 +1,3 @@
-import { inPlaceOfLevel } from 'knossos-js/cli';
 import { UsageError } from '../errors.ts';
 import type { System } from '../system.ts';
 import type { Pairs } from './test-options.ts';
@@ -36,10 +35,6 @@ export function systemOptions({ name, options = {} }: System, pairs: Pairs = {})
 export function workloadOptions(workload: OptionsOfWorkload, given: Pairs): Record<string, unknown> {
   const options: Record<string, unknown> = { ...workload.defaults };
   for (const [option, value] of Object.entries(given)) {
-    if (option === 'level' && workload.models && !Object.hasOwn(workload.defaults, option))
-      throw new UsageError(`--with level=${value}: the workload ${workload.name} no longer has this option`, {
-        hint: `Use ${inPlaceOfLevel(String(value))} instead. In a system file, name the model in \`promises\`.`,
-      });
     if (!Object.hasOwn(workload.defaults, option))
       throw new UsageError(`the workload ${workload.name} has no option ${JSON.stringify(option)}`, {
         hint: availableNames(Object.keys(options)),

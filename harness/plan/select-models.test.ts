@@ -53,7 +53,6 @@ test.each([
   ['zab -w queue --model causal', /queue checks only its own invariants.*-w register --model/s],
   ['zab --model regular,serializable', /no workload of zab can find violations of all of these/],
   ['nwr --model serializable --nemesis swarm', /no workload of nwr can find violations of serializable/],
-  ['zab --with "level=snapshot isolation" -w list-append', /Use --model snapshot-isolation instead/],
 ])('%s is refused, with what works', async (line, expected) => {
   const text = await planOf(line).then(String, ({ message, hint }: UsageError) => `${message}\n${hint}`);
   expect(text).toMatch(expected);
@@ -82,12 +81,9 @@ test('a swarm draws only workloads that can refute the model, and options with w
   expect(await drawn('linearizable')).toEqual(['list-append sync', 'register sync']);
 });
 
-test('a plan of an earlier version is checked at its level, or refused', () => {
-  const old = (name: string, level: unknown) => ({ workload: { name, options: { level } } });
-  expect(modelsOf(old('register', 'sequential'), register)).toEqual(['sequential']);
-  expect(modelsOf(old('list-append', 'snapshot isolation'), listAppend)).toEqual(['snapshot-isolation']);
-  for (const level of ['serializable', 'none', 3])
-    expect(() => modelsOf(old('register', level), register)).toThrow(
-      'which the workload register cannot check',
-    );
+test('a plan is checked against the models that it names, or refused', () => {
+  expect(modelsOf({ models: ['sequential'] }, register)).toEqual(['sequential']);
+  expect(modelsOf({ models: ['snapshot isolation'] }, listAppend)).toEqual(['snapshot-isolation']);
+  for (const model of ['serializable', 'none'])
+    expect(() => modelsOf({ models: [model] }, register)).toThrow('which the workload register cannot check');
 });

@@ -35,16 +35,6 @@ test('a misspelled annotation does not compile, neither where it is written nor 
   >();
 });
 
-test('the faults of earlier versions are read as those of this one', () => {
-  const evidence = { outcome: 'confirmed', how: 'no answer' };
-  const fault = { name: 'fault', details: { fault: 'kill', effect: 'n1', evidence } };
-  expect(
-    knownAnnotation(recorded('fault', 'kill n1', { details: { fault: 'kill', evidence } })),
-  ).toMatchObject(fault);
-  expect(knownAnnotation(recorded('kill', 'n1', { details: { evidence } }))).toMatchObject(fault);
-  expect(knownAnnotation(recorded('kill', 'n1', { ends: 3 }))).toMatchObject({ name: 'heal', ends: 3 });
-});
-
 test('a violation remains one if a detail is malformed, and an unknown annotation keeps its time', () => {
   expect(
     knownAnnotation(recorded('violation', 'two leaders', { details: { check: 'x', since: 'now' } })),

@@ -305,17 +305,16 @@ export const withKnownAnnotations = ({ marks, ...read }: knossos.ReadHistory): R
 });
 
 /**
- * Converts an annotation from a history file, which may have been written by an earlier version or by another program.
+ * Converts an annotation from a history file, which may have been written by another program.
  * This function never throws. It drops any detail of the wrong type, and gives the name `other` to an annotation that
  * is unrecognized or is missing a required detail.
  */
 export function knownAnnotation(recorded: knossos.Mark): Annotation {
-  const current = withCurrentNames(recorded);
-  const first = v.safeParse(Annotation, current);
+  const first = v.safeParse(Annotation, recorded);
   if (first.success) return first.output;
   const wrong = new Set(first.issues.map(({ path }) => path?.[1]?.key));
-  const details = Object.entries(current.details ?? {}).filter(([field]) => !wrong.has(field));
-  const second = v.safeParse(Annotation, { ...current, details: Object.fromEntries(details) });
+  const details = Object.entries(recorded.details ?? {}).filter(([field]) => !wrong.has(field));
+  const second = v.safeParse(Annotation, { ...recorded, details: Object.fromEntries(details) });
   if (second.success) return second.output;
   const { details: _details, ...common } = recorded;
   return { ...common, name: 'other' };
@@ -324,32 +323,3 @@ export function knownAnnotation(recorded: knossos.Mark): Annotation {
 export const ANNOTATION_NAMES: ReadonlySet<string> = new Set(
   anyAnnotation.options.map(({ entries }) => entries.name.literal),
 );
-
-/**
- * Maps the names of certain faults to the runtime capabilities that they use. Earlier versions did not record these in
- * an annotation's `needs`, so they are filled in when an old history is read. Verdicts and the colors in reports depend
- * on them.
- */
-const FORMER_NEEDS = new Map([
-  ['partition', ['cut']],
-  ['pause', ['pause']],
-  ['kill', ['kill']],
-  ['clock', ['clock']],
-  ['restart', ['stop', 'kill']],
-]);
-
-/**
- * Converts an annotation from an earlier version to the current format. Earlier versions did not record a fault's
- * `effect` and `needs`, but began `what` with the name of the fault. The earliest versions also used that name as the
- * name of the annotation.
- */
-function withCurrentNames(recorded: knossos.Mark): knossos.Mark {
-  const { name, what, ends, details } = recorded;
-  if (!ANNOTATION_NAMES.has(name) && ends !== undefined) return { ...recorded, name: 'heal' };
-  const isFault = name === 'fault' || (!ANNOTATION_NAMES.has(name) && details?.['evidence'] !== undefined);
-  if (!isFault || details?.['effect'] !== undefined) return recorded;
-  const fault = typeof details?.['fault'] === 'string' ? details['fault'] : name;
-  const effect = what.startsWith(`${fault} `) ? what.slice(fault.length + 1) : what;
-  const needs = FORMER_NEEDS.get(fault);
-  return { ...recorded, name: 'fault', details: { ...(needs && { needs }), ...details, fault, effect } };
-}

@@ -25,8 +25,8 @@ export const reportOf = ({ what, details }: AnnotationNamed<'violation'>): Expla
 });
 
 /**
- * Returns the parts of a violation's explanation that quote the system under test. Earlier versions did not split
- * explanations into parts, so an old explanation counts as a single quotation.
+ * Returns the parts of a violation's explanation that quote the system under test. An explanation that is not
+ * split into parts counts as a single quotation.
  */
 export function quotesIn(report: Explained): string[] {
   if (report.explanationParts === undefined) return [report.explanation];

@@ -8,12 +8,11 @@ import type { Plan } from './plan.ts';
  * supported by the workload, so that a run is never checked against a different model than its plan specifies.
  */
 export function modelsOf(
-  plan: Pick<Plan, 'models' | 'workload'>,
+  plan: Pick<Plan, 'models'>,
   { name, models }: Pick<AnyWorkload, 'name' | 'models'>,
 ): readonly ModelName[] {
-  const recorded = plan.models ?? (models && ofOldPlan(plan.workload));
-  if (recorded === undefined) return models?.usual ?? [];
-  return recorded.flatMap((word) => {
+  if (plan.models === undefined) return models?.usual ?? [];
+  return plan.models.flatMap((word) => {
     const named = modelsNamed(word);
     if (named?.every((model) => models?.refutes.includes(model))) return named;
     throw new UsageError(
@@ -23,13 +22,4 @@ export function modelsOf(
       },
     );
   });
-}
-
-/**
- * Returns the models of an old plan, which stored the model in the workload option `level`. The workload `sessions` had
- * no such option, and always checked two guarantees.
- */
-function ofOldPlan({ name, options: { level } }: Plan['workload']): readonly string[] | undefined {
-  if (level !== undefined) return [typeof level === 'string' ? level : JSON.stringify(level)];
-  return name === 'sessions' ? ['read-your-writes', 'monotonic-reads'] : undefined;
 }

@@ -141,7 +141,7 @@ export const Requirements = record({
 });
 export type Requirements = TypeOf<typeof Requirements>;
 
-const FORMAT = 'labrys/plan@2';
+const FORMAT = 'labrys/plan@3';
 // The names of runs and nodes are used as directory names, so they must not allow path traversal.
 const runName = v.message(
   v.pipe(v.string(), v.regex(/^[A-Za-z0-9][A-Za-z0-9-]{0,250}$/)),
@@ -179,8 +179,8 @@ export const Plan = record({
   seed,
   /** The system under test, specified as a name from `labrys list` or as the path of a custom system file. */
   system: text,
-  /** The system's name. This field is absent in old plans. */
-  name: v.optional(text),
+  /** The name that the system's definition declares. */
+  name: text,
   /**
    * The nightly run (`labrys nightly`) that this run belongs to. The nightly run started the test with the command line
    * `test` and the seed `seed`. For a swarm, the run's own seed is derived from `seed`. For a simulated swarm, `tests`
@@ -210,8 +210,8 @@ export const Plan = record({
   /** The workload and its options. If `inSystem` is true, the workload is defined in the system's file. */
   workload: record({ name: text, inSystem: v.optional(flag), options: mapOf(v.unknown()) }),
   /**
-   * The consistency models to check, using the names that `--model` accepts. This field is absent in old plans, and if
-   * the workload checks only its own rules.
+   * The consistency models to check, using the names that `--model` accepts. This field is absent if the workload
+   * checks only its own rules.
    */
   models: v.optional(list(text)),
   /**

@@ -13,9 +13,15 @@ const details = (fault: string, since: number, evidence: object = confirmed) => 
   details: { fault, variant: 'one', since: since * 1e9, evidence },
 });
 
+const injection = (index: number, fault: string, node: string, since: number) =>
+  annotation(index, 'fault', `${fault} ${node}`, {
+    nodes: [node],
+    details: { ...details(fault, since).details, effect: node, needs: [fault] },
+  });
+
 test('a fault lasts from the start of its injection until its first heal', () => {
   const annotations = [
-    annotation(3, 'fault', 'kill n1', { nodes: ['n1'], ...details('kill', 2) }),
+    injection(3, 'kill', 'n1', 2),
     annotation(6, 'heal', 'kill n1', { ends: 3, ...details('kill', 5) }),
     annotation(8, 'heal', 'kill n1', { ends: 3, ...details('kill', 7) }),
   ];
@@ -37,8 +43,8 @@ test('a fault lasts from the start of its injection until its first heal', () =>
 
 test('faults are in the order of their start, and a heal of an unrecorded fault is none', () => {
   const annotations = [
-    annotation(3, 'fault', 'pause n2', details('pause', 2)),
-    annotation(4, 'fault', 'kill n1', details('kill', 1)),
+    injection(3, 'pause', 'n2', 2),
+    injection(4, 'kill', 'n1', 1),
     annotation(5, 'heal', 'kill n3', details('kill', 5)),
     annotation(6, 'phase', 'end'),
   ];

@@ -58,7 +58,7 @@ export const FaultInterval = record({
   nodes: list(string),
   from: number,
   to: v.optional(number),
-  /** The runtime capabilities that the fault uses, such as `cut`. This field is absent in old results. */
+  /** The runtime capabilities that the fault uses, such as `cut`. This field is absent if the annotation has none. */
   needs: v.optional(list(string)),
   /**
    * The time at which the nodes were restarted, if the fault keeps them down until it is healed. They were ready again
@@ -248,7 +248,7 @@ export type Metrics = TypeOf<typeof Metrics>;
  * report is rendered, so that an error in the report cannot change or lose the verdict.
  */
 export const Result = record({
-  schema: oneOf('labrys/result@2'),
+  schema: oneOf('labrys/result@3'),
   run: string,
   verdict: RunVerdict,
   /**
@@ -258,10 +258,9 @@ export const Result = record({
   sentence: string,
   /**
    * The main statement of `sentence`. It omits the impact that introduces a violation, and the caveat that follows a
-   * pass. It is split into plain text and mentions of transactions, keys and values. This field is absent in results
-   * from earlier versions.
+   * pass. It is split into plain text and mentions of transactions, keys and values.
    */
-  statement: v.optional(list(Part)),
+  statement: list(Part),
   /**
    * A message that explains that this simulated run cannot be reproduced from its seed, and identifies the first event
    * that differed. The verdict still holds.
@@ -279,7 +278,7 @@ export const Result = record({
   /**
    * The category of `reason`. Either the run failed, a check was inconclusive, a particular piece of evidence is
    * missing, or the run exercised the system too little overall. In all but the last case, `sentence` includes the
-   * reason. This field is absent in results from earlier versions.
+   * reason.
    */
   reasonKind: v.optional(oneOf('run failed', 'check undecided', 'missing evidence', 'too little happened')),
   /**

@@ -393,12 +393,8 @@ export function systemName(system: string): string {
   return truncate(escapeControls(isGeneric ? folder : file), 60);
 }
 
-/**
- * Returns the name of a run's system. Plans from older versions contain only the name or path that was given on the
- * command line.
- */
-export const nameOfSystem = ({ name, system }: Pick<Plan, 'name' | 'system'>): string =>
-  systemName(name ?? system);
+/** Returns the name of a run's system, in a form that is safe to print. */
+export const nameOfSystem = ({ name }: Pick<Plan, 'name'>): string => systemName(name);
 
 /** Returns the kinds of fault that a run may inject. */
 export const faultNamesOf = ({ faults }: Pick<Plan, 'faults'>): readonly string[] => [

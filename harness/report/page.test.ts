@@ -222,7 +222,7 @@ test('the first faults are shown in a table, the others in a collapsed list', as
   const faults = Array.from({ length: 40 }, (_, i) =>
     annotation(i + 2, i + 1, 'fault', {
       what: `kill n${i + 1}`,
-      details: { fault: 'kill', evidence: { outcome: 'confirmed', how: 'it is dead' } },
+      details: { fault: 'kill', effect: `n${i + 1}`, evidence: { outcome: 'confirmed', how: 'it is dead' } },
       nodes: ['n1'],
     }),
   );

@@ -34,5 +34,5 @@ test('a verdict of an unknown format is an error', async () => {
   await using run = await samples.writeRun(samples.pass());
   const folder = run.path;
   await writeFile(join(folder, 'result.json'), '{"schema":"labrys/result@9"}');
-  await expect(renderRun(folder)).rejects.toThrow('should be labrys/result@2, but is "labrys/result@9"');
+  await expect(renderRun(folder)).rejects.toThrow('should be labrys/result@3, but is "labrys/result@9"');
 });

@@ -118,7 +118,11 @@ test('no line begins with a full stop or a comma', () => {
   const { plan, result } = samples.staleRead();
   const sentence = 'Client 5 read x246 and got 14, although client 24 had already read 15.';
   for (let width = 40; width < 110; width++) {
-    const block = verdictBlock(plan, { ...result, sentence }, { colour: false, width });
+    const block = verdictBlock(
+      plan,
+      { ...result, sentence, statement: [sentence] },
+      { colour: false, width },
+    );
     expect(block).not.toMatch(/^ *[.,]/m);
     expect(
       Math.max(

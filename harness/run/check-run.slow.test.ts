@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { prepare } from '../plan/prepare.ts';
@@ -38,13 +38,4 @@ test('the verdict comes before the map and the report, and a check for another m
   await expect(checkRun({ folder, model: ['serializable'] }, { print })).rejects.toThrow(
     'cannot find violations of serializable',
   );
-
-  // Rewrite the plan in the form that an earlier version of Labrys used.
-  const { models: _, workload, ...plan } = run.plan;
-  const old = { ...plan, workload: { ...workload, options: { ...workload.options, level: 'sequential' } } };
-  writeFileSync(join(folder, 'plan.json'), JSON.stringify(old));
-  expect((await checkRun({ folder }, { print })).result.checks[0]).toMatchObject({
-    checker: 'sequential',
-    valid: true,
-  });
 });

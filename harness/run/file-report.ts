@@ -25,10 +25,11 @@ export function writeFileReport(
   const hasTimes = history.length > 0 && history.callTime.every(Number.isFinite);
   const run = runId(new Date(), basename(file), model, 0).replace(/-0$/, '');
   const plan: Plan = {
-    format: 'labrys/plan@2',
+    format: 'labrys/plan@3',
     run,
     seed: 0,
     system: basename(file),
+    name: basename(file),
     options: {},
     workload: { name: model, options: {} },
     runtime: 'local',

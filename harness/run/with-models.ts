@@ -49,7 +49,5 @@ function commandWith(model: readonly string[], command: string): string {
   const [, , name, ...words] = argumentsOf(command);
   if (name !== 'test') return command;
   const { system, options } = parseTest(words);
-  // Drop the workload option `level`, through which earlier versions of Labrys accepted the model.
-  const { level: _, ...others } = options.with ?? {};
-  return reproduceCommand({ system, options: { ...options, with: others, model } });
+  return reproduceCommand({ system, options: { ...options, model } });
 }

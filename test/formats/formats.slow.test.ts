@@ -343,7 +343,7 @@ const WORDS = [
   '\u001b[31m',
 ];
 const FLAGS =
-  '--model --format --level --k --delta-ms --failed-cas --nil-read --initial --keyed --memory --proof --check-budget --json --quiet --workload --config --help -w -'.split(
+  '--model --format --k --delta-ms --failed-cas --nil-read --initial --keyed --memory --proof --check-budget --json --quiet --workload --config --help -w -'.split(
     ' ',
   );
 

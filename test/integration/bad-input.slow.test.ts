@@ -262,7 +262,7 @@ test('a run with an invalid file is named, and all others are listed and reporte
     await using run = await writeRun(sampleRuns.pass());
     cpSync(run.path, join(results.path, name), { recursive: true });
   }
-  writeFileSync(join(results.path, 'edited/result.json'), '{"schema":"labrys/result@2","run":"edited"}');
+  writeFileSync(join(results.path, 'edited/result.json'), '{"schema":"labrys/result@3","run":"edited"}');
   writeFileSync(join(results.path, 'torn/result.json'), '{"schema":"labr');
   const listed = await labrysInProcess('list', 'runs', '--results', results.path);
   expect([listed.code, listed.stdout]).toEqual([0, expect.stringMatching(/intact\s+pass: All /)]);

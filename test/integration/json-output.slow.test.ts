@@ -138,7 +138,7 @@ test('what the file of a system logs goes to stderr, also in the threads that ch
      console.log('loaded, main thread:', isMainThread);`,
   );
   const { stdout, stderr } = await inChild('test', file, ...SHORT);
-  expect(JSON.parse(stdout)).toMatchObject({ schema: 'labrys/result@2' });
+  expect(JSON.parse(stdout)).toMatchObject({ schema: 'labrys/result@3' });
   expect(stderr).toContain('loaded, main thread: true\n');
   expect(stderr).toContain('loaded, main thread: false\n');
 });

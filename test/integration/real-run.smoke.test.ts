@@ -25,7 +25,7 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'on real nodes'), () => {
       results.path,
     );
     const result = JSON.parse(first.stdout) as Result;
-    expect(result).toMatchObject({ schema: 'labrys/result@2', verdict: 'pass' });
+    expect(result).toMatchObject({ schema: 'labrys/result@3', verdict: 'pass' });
     const folder = join(results.path, result.run);
     expect(readdirSync(folder).sort()).toEqual([
       'heal.jsonl',

@@ -67,7 +67,7 @@ function section(name: string, runs: readonly ErrorsResult[]): string {
   const errors = new Map<string, Sum>();
   for (const one of runs.flatMap((run) => run.errors)) {
     const id = `${one.error} ${one.notApplied}`;
-    // Results from earlier versions of Labrys have no `timedOut` count, so we infer it. In those results, an error must
+    // The measurements in errors.jsonl may lack the `timedOut` count, so we infer it. In those results, an error must
     // be a timeout if its `advice` field is `no` even though no write with that error took effect.
     const { timedOut: ofRun = one.advice === 'no' && one.applied === 0 ? one.writes : 0 } =
       one as Partial<WriteError>;

@@ -48,7 +48,6 @@ function parse(argv: readonly string[]) {
     options[name] = value === undefined ? { type: 'boolean' } : { type: 'string', default: usual };
   options['help'].short = 'h';
   options['model'].multiple = true;
-  options['level'] = { type: 'string' };
   try {
     return util.parseArgs({ args: [...argv], allowPositionals: true, options });
   } catch (error) {

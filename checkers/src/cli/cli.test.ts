@@ -195,7 +195,6 @@ test.each([
     ['--model', 'queue,causal'],
     'cannot be checked on a history of queue. Use --model queue alone, or with linearizable',
   ],
-  [FRESH, ['--model', 'list-append', '--level', 'PL-SI'], 'use --model list-append,snapshot-isolation'],
   [FRESH, ['--memory', '-1'], 'argument is ambiguous'],
   [FRESH, ['--check-budget', '0s'], '--check-budget 0s: expected a duration'],
   [FRESH, ['--colour'], "Unknown option '--colour'"],

@@ -13,7 +13,7 @@ export { checkFile, type CheckFileOptions, type FileReport, type FileResult } fr
 export { describeResult } from './describe-result.ts';
 export { explainError } from './errors.ts';
 export { isTestFolder } from './jepsen-store.ts';
-export { inPlaceOfLevel, listOfModels, TYPE_NAMES, unknownModel } from './model-names.ts';
+export { listOfModels, TYPE_NAMES, unknownModel } from './model-names.ts';
 export { FILE_OPTIONS, parseOptions, type OptionValues } from './options.ts';
 export { checkingLine, EXIT_CODES, noticesTo, printCheck } from './output.ts';
 export { piecesOf } from './read-contents.ts';

@@ -26,11 +26,3 @@ export function listOfModels(models: readonly ModelName[]): string {
 export function unknownModel(word: string): string {
   return unsupportedLevel(word) ?? 'there is no such consistency model';
 }
-
-/**
- * Returns the `--model` option that replaces `--level`, which earlier versions accepted. If the user also passed
- * `--model`, its value is given as `model` and is included in the result.
- */
-export function inPlaceOfLevel(level: string, model?: string): string {
-  return `--model ${[...(model ? [model] : []), ...(modelsNamed(level) ?? ['MODEL'])].join(',')}`;
-}

@@ -6,7 +6,7 @@ import { checkers } from '../named-checkers.ts';
 import { MODEL_NAMES, modelsNamed } from '../consistency-models.ts';
 import type { CheckFileOptions } from './check-file.ts';
 import { UsageError } from './errors.ts';
-import { inPlaceOfLevel, listOfModels, TYPE_NAMES, unknownModel } from './model-names.ts';
+import { listOfModels, TYPE_NAMES, unknownModel } from './model-names.ts';
 
 /**
  * The option values as the user typed them, keyed by the camel-case names of their flags. Any other properties are
@@ -21,8 +21,6 @@ export interface OptionValues {
   readonly keyed?: boolean | undefined;
   readonly k?: string | undefined;
   readonly deltaMs?: string | undefined;
-  /** An option that earlier versions accepted. It is now rejected with a message that shows its replacement. */
-  readonly level?: string | undefined;
   readonly checkBudget?: string | undefined;
   readonly memory?: string | undefined;
   readonly proof?: boolean | undefined;
@@ -90,8 +88,6 @@ export function parseOptions(
   values: OptionValues,
   others: ReadonlyMap<string, () => Checker> = new Map(),
 ): CheckFileOptions {
-  if (values.level !== undefined)
-    throw new UsageError(`--level is now part of --model: use ${inPlaceOfLevel(values.level, values.model)}`);
   const failedCas = oneOf('--failed-cas', values.failedCas, {
     refused: 'refused',
     'did-not-happen': 'did not happen',

@@ -9,8 +9,8 @@ import type { CheckOptions } from './check-history-file.ts';
 
 /** Implements `labrys check` for a recorded run, and returns the exit code. */
 export async function checkRunFolder(path: string, options: CheckOptions): Promise<number> {
-  const { workload, level, memory, results = 'results' } = options;
-  const { megabytes } = await asUsageError(() => parseFileOptions({ level, memory }));
+  const { workload, memory, results = 'results' } = options;
+  const { megabytes } = await asUsageError(() => parseFileOptions({ memory }));
   const { model, checkBudget } = parseOptions({ model: options.model, checkBudget: options.checkBudget });
   const printer = new RunPrinter(options);
   const run = await checkRun(

@@ -1,6 +1,6 @@
 import { existsSync, statSync } from 'node:fs';
 import { join } from 'node:path';
-import { Command, Option } from 'commander';
+import { Command } from 'commander';
 import { FILE_OPTIONS, isTestFolder } from 'knossos-js/cli';
 import { UsageError } from '../../errors.ts';
 import { rules } from '../../judge/judge-file.ts';
@@ -8,17 +8,7 @@ import { checkHistoryFile, type CheckOptions } from './check-history-file.ts';
 import { command } from '../../support/hints.ts';
 
 /** The options that apply to a recorded run. All other options apply only to history files. */
-const RUN_OPTIONS = [
-  'workload',
-  'model',
-  'level',
-  'memory',
-  'checkBudget',
-  'results',
-  'json',
-  'quiet',
-  'config',
-];
+const RUN_OPTIONS = ['workload', 'model', 'memory', 'checkBudget', 'results', 'json', 'quiet', 'config'];
 
 /**
  * Defines the command `labrys check` and its options. The options for history files are the same as in `knossos-js`.
@@ -49,9 +39,7 @@ export function checkCommand(): Command {
         usual,
       );
   }
-  // Earlier versions accepted --level. It remains as a hidden option, so that anyone who still passes it can be told
-  // which option replaces it.
-  return checking.addOption(new Option('--level <name>').hideHelp());
+  return checking;
 }
 
 /**

@@ -11,10 +11,11 @@ import type { DriveRequest, DriveSummary } from '../request.ts';
 import { traitsOf } from '../../traits.ts';
 
 export const basePlan: Plan = {
-  format: 'labrys/plan@2',
+  format: 'labrys/plan@3',
   run: 'a-run',
   seed: 1,
   system: 'perfect-register',
+  name: 'perfect-register',
   options: {},
   workload: { name: 'register', options: {} },
   runtime: 'sim',

@@ -102,7 +102,7 @@ test('invalid files are named on the results page, and other runs are still show
   await using server = await served('pass', 'staleRead', 'undecided');
   const torn = (await readFile(join(server.path, 'undecided', 'result.json'), 'utf8')).slice(0, 300);
   await writeFile(join(server.path, 'undecided', 'result.json'), torn);
-  await writeFile(join(server.path, 'pass', 'plan.json'), '{"format":"labrys/plan@2"}');
+  await writeFile(join(server.path, 'pass', 'plan.json'), '{"format":"labrys/plan@3"}');
   await writeFile(join(server.path, 'trend.jsonl'), '{"format":"labrys/trend@1","run":"x"}\n{"form');
   const page = textOf(await (await server.get('/')).text());
   expect(page).toContain('1 new violation');

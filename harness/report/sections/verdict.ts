@@ -124,10 +124,8 @@ function facts({ result, since }: RunFiles, proof: Proof | undefined): Html[] {
         ${plural(metrics.operations, 'operation')}.`,
     );
   // The verdict sentence normally explains why a run is undecided. Add a separate note only if the run exercised the
-  // system too little, or if the result comes from an older version of Labrys and has no `reasonKind`.
+  // system too little.
   if (result.reasonKind === 'too little happened') items.push(html`Not enough evidence`);
-  if (result.reasonKind === undefined && result.reason !== undefined)
-    items.push(html`Reason: ${result.reason}`);
   if (metrics.operations === 0) return items;
   if (proof === undefined && metrics.faults > 0)
     items.push(

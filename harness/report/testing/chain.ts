@@ -84,6 +84,7 @@ export function causalRun(
         shown && {
           verdict: 'violation',
           sentence: anomaly.summary ?? '',
+          statement: [anomaly.summary ?? ''],
           counterexample: { checker: 'causal', anomaly, operations: shown, faults },
         }),
     },

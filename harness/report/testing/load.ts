@@ -181,11 +181,17 @@ function annotationsOf(fault: PlannedFault): UnsortedEvent[] {
     build: (index, indexOf) => ({ index, time: ns(at), type: 'mark', ...rest(index, indexOf) }),
   });
   const leads = fault.elects;
+  const needs = [name === 'partition' ? 'cut' : name];
   const leaves = { kill: 'dead', pause: 'paused' }[name];
   return [
     annotation(from, (index, indexOf) => {
       indexOf.set(fault, index);
-      return { name: 'fault', what: `${name} ${what}`, nodes, details: { fault: name, evidence, leaves } };
+      return {
+        name: 'fault',
+        what: `${name} ${what}`,
+        nodes,
+        details: { fault: name, effect: what, needs, evidence, leaves },
+      };
     }),
     annotation(to, (_, indexOf) => ({
       name: 'heal',

@@ -18,6 +18,7 @@ import {
 import { withRegisterStates } from 'knossos-js/authoring';
 import { inferredMap } from 'knossos-js/results';
 import type { Plan } from '../../record/plan.ts';
+import { NO_PROOF } from '../../record/statement.ts';
 import { quoted } from '../../support/shell-words.ts';
 import type { FaultInterval, ShownOperation, EvidenceLine, Metrics, Result } from '../../record/result.ts';
 import { causalRun, MISSED_CAUSE } from './chain.ts';
@@ -89,10 +90,11 @@ const reproduce = 'npx labrys test toykv -w register --nemesis partition,pause,k
 const run = '2026-11-21T02-14-07-toykv-register-4711';
 
 const plan: Plan = {
-  format: 'labrys/plan@2',
+  format: 'labrys/plan@3',
   run,
   seed: 4711,
   system: 'toykv',
+  name: 'toykv',
   options: { reads: 'lease' },
   workload: { name: 'register', options: { keys: 256, mix: 'read:50,write:33,cas:17' } },
   runtime: 'docker',
@@ -230,14 +232,18 @@ function checks(measured: Metrics, linearizable: Verdict): Verdict[] {
   ];
 }
 
+/** Builds a result whose statement is `text`. */
 function result(
   measured: Metrics,
-  rest: Pick<Result, 'verdict' | 'sentence' | 'checks'> & Partial<Result>,
+  { text, ...rest }: { readonly text: string } & Pick<Result, 'verdict' | 'checks'> & Partial<Result>,
 ): Result {
+  const caveat = rest.verdict === 'pass' ? ` ${NO_PROOF}` : '';
   const map = inferredMap(rest.checks);
   return {
-    schema: 'labrys/result@2',
+    schema: 'labrys/result@3',
     run,
+    sentence: `${rest.extent === undefined ? '' : `${rest.extent}. `}${text}${caveat}`,
+    statement: [text],
     map,
     evidence: evidence(measured),
     metrics: measured,
@@ -277,8 +283,7 @@ export function staleRead(): SampleRun {
     result: result(measured, {
       verdict: 'violation',
       extent: '0.014 % of reads returned stale values (2 of 14,801)',
-      sentence:
-        '0.014 % of reads returned stale values (2 of 14,801). Client 5 read x246 at 12.343 s and got 14, although client 24’s write of 15 had completed 196 ms earlier.',
+      text: 'Client 5 read x246 at 12.343 s and got 14, although client 24’s write of 15 had completed 196 ms earlier.',
       counterexample: {
         checker: 'linearizable',
         anomaly: withRegisterStates(anomalies[0] as Anomaly, historyOfLoad()),
@@ -316,7 +321,7 @@ export function pass(): SampleRun {
     events,
     result: result(measured, {
       verdict: 'pass',
-      sentence: `All ${measured.operations.toLocaleString('en-US')} operations on 256 keys are linearizable under 3 confirmed faults. This run found no violation. It does not prove that none exists.`,
+      text: `All ${measured.operations.toLocaleString('en-US')} operations on 256 keys are linearizable under 3 confirmed faults.`,
       checks: checks(measured, {
         checker: 'linearizable',
         valid: true,
@@ -369,8 +374,7 @@ export function lostElement(): SampleRun {
     result: result(measured, {
       run: '2026-11-21T03-02-11-toykv-set-9',
       verdict: 'violation',
-      sentence:
-        'The add of 117 was acknowledged at 8.431 s; none of the 4 later reads of the set ever returned it.',
+      text: 'The add of 117 was acknowledged at 8.431 s; none of the 4 later reads of the set ever returned it.',
       counterexample: {
         checker: 'no lost elements',
         anomaly,
@@ -397,9 +401,9 @@ export function undecided(): SampleRun {
     events,
     result: result(measured, {
       verdict: 'undecided',
-      sentence:
-        'The checker spent its 60 s on 1 of 40 keys; the other 39 are proven linearizable. Key q7 has 17 writes with unknown outcome.',
+      text: 'The checker spent its 60 s on 1 of 40 keys; the other 39 are proven linearizable. Key q7 has 17 writes with unknown outcome.',
       reason: 'the checker ran out of its 60 s on 1 of 40 keys',
+      reasonKind: 'check undecided',
       evidence: [
         ...evidence(measured).slice(0, 3),
         { what: 'a compare-and-set was rejected', required: 'at least once', seen: 'never', enough: false },
@@ -435,8 +439,9 @@ export function couldNotRun(): SampleRun {
     events: [],
     result: result(nothing, {
       verdict: 'could-not-run',
-      sentence: 'n3 never became ready: it exited with code 1 after 0.4 s ("bind: address already in use").',
+      text: 'n3 never became ready: it exited with code 1 after 0.4 s ("bind: address already in use").',
       reason: 'n3 exited with code 1',
+      reasonKind: 'run failed',
       evidence: [],
       checks: [],
     }),
@@ -498,8 +503,7 @@ function longFork(): SampleRun {
     result: result(measured, {
       run: '2026-11-18T02-09-02-toykv-list-append-902',
       verdict: 'violation',
-      sentence:
-        'T2 (client 20, 4.040 s) and T3 (client 11, 4.041 s) disagree about what happened first: T2 read y and saw 1, which T0 (client 8, 4.019 s) appended, but read x as [], without the 1 that T1 (client 3, 4.021 s) appended; T3 read x and saw 1, which T1 appended, but read y as [], without the 1 that T0 appended.',
+      text: 'T2 (client 20, 4.040 s) and T3 (client 11, 4.041 s) disagree about what happened first: T2 read y and saw 1, which T0 (client 8, 4.019 s) appended, but read x as [], without the 1 that T1 (client 3, 4.021 s) appended; T3 read x and saw 1, which T1 appended, but read y as [], without the 1 that T0 appended.',
       counterexample: {
         checker: 'serializable',
         anomaly,
@@ -558,6 +562,7 @@ export function hostile(): SampleRun {
     plan: {
       ...base.plan,
       system: hostileText,
+      name: hostileText,
       workload: { name: hostileText, options: { [hostileText]: hostileText } },
       reproduce: `npx labrys test ${quoted(hostileText)}`,
       options: { [hostileText]: hostileText },
@@ -568,10 +573,10 @@ export function hostile(): SampleRun {
         index: 0,
         time: 1e9,
         type: 'mark',
-        name: hostileText,
+        name: 'fault',
         what,
         nodes: [hostileText],
-        details: { evidence: { outcome: 'confirmed', how: hostileText } },
+        details: { fault: hostileText, effect: what, evidence: { outcome: 'confirmed', how: hostileText } },
       },
       {
         index: 1,
@@ -584,12 +589,13 @@ export function hostile(): SampleRun {
         value: hostileText,
       },
       { index: 2, time: 3e9, process: 0, type: 'fail', f: hostileText, key: hostileText, error: hostileText },
-      { index: 3, time: 4e9, type: 'mark', name: hostileText, what, ends: 0 },
+      { index: 3, time: 4e9, type: 'mark', name: 'heal', what, ends: 0 },
     ],
     result: {
       ...base.result,
       run: hostileText,
       sentence: hostileText.repeat(2),
+      statement: [hostileText.repeat(2)],
       reason: hostileText,
       counterexample: {
         checker: hostileText,
@@ -661,7 +667,7 @@ function staleness(): SampleRun {
     events,
     result: result(measured, {
       verdict: 'violation',
-      sentence: anomaly.explanation,
+      text: anomaly.explanation,
       counterexample: {
         checker: verdict.checker,
         anomaly,
@@ -694,7 +700,7 @@ export function oneOperation(): SampleRun {
     events,
     result: result(measured, {
       verdict: 'undecided',
-      sentence: 'No violation was found, but the run is inconclusive: 1 operation succeeded.',
+      text: 'No violation was found, but the run is inconclusive: 1 operation succeeded.',
       checks: checks(measured, {
         checker: 'linearizable',
         valid: true,
@@ -732,7 +738,7 @@ function manyNodes(): SampleRun {
     events,
     result: result(measured, {
       verdict: 'pass',
-      sentence: `All ${measured.operations.toLocaleString('en-US')} operations on 40 keys are linearizable under 1 confirmed fault. This run found no violation. It does not prove that none exists.`,
+      text: `All ${measured.operations.toLocaleString('en-US')} operations on 40 keys are linearizable under 1 confirmed fault.`,
       checks: checks(measured, {
         checker: 'linearizable',
         valid: true,

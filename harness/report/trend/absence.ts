@@ -143,11 +143,11 @@ export class Tally {
     // A nightly run simulates many seeds in memory, and reruns a few of them to record them. Count the in-memory
     // simulations first, so that the recorded runs are recognized as reruns and are not counted twice.
     const searched = runs.findLast((line) => line.searched)?.searched;
-    if (searched?.seeds?.length) {
+    if (searched?.seeds.length) {
       const newShare =
         searched.seeds.reduce((sum, range) => sum + this.#used.add(range), 0) / sizeOf(searched.seeds);
       tests += Math.floor(newShare * (searched.tests - searched.undecided - searched.failed));
-      shown += Math.floor(newShare * (searched.signatures?.[this.#signature] ?? 0));
+      shown += Math.floor(newShare * (searched.signatures[this.#signature] ?? 0));
     }
     for (const line of runs) {
       if (line.verdict === 'could-not-run') continue;

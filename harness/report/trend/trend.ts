@@ -53,13 +53,10 @@ export const Searched = record({
    * How many different combinations of node roles occurred. An example of a combination is two leaders and a candidate.
    */
   states: number,
-  /** The seeds that were tried, as ranges. Older versions of Labrys did not write this field. */
-  seeds: v.optional(list(record({ first: number, count: number }))),
-  /**
-   * Maps the signature of each kind of violation to the number of tests that showed it. Older versions of Labrys did
-   * not write this field.
-   */
-  signatures: v.optional(v.record(string, number)),
+  /** The seeds that were tried, as ranges. */
+  seeds: list(record({ first: number, count: number })),
+  /** Maps the signature of each kind of violation to the number of tests that showed it. */
+  signatures: v.record(string, number),
 });
 export type Searched = TypeOf<typeof Searched>;
 
@@ -88,9 +85,7 @@ export const TrendLine = record({
   unsent: v.optional(list(string)),
   /** The command line without the seed. Runs with the same command line belong to the same test. */
   test: command,
-  /**
-   * The name of the system. Older versions of Labrys wrote the name or path that was given on the command line instead.
-   */
+  /** The name of the system. */
   system: string,
   workload: string,
   faults: list(string),
@@ -108,8 +103,8 @@ export const TrendLine = record({
    */
   budgetEndedBefore: v.optional(oneOf('verdict', 'confirmation')),
   /**
-   * The signatures of the run's violations (see {@link signaturesOf}). Older versions of Labrys did not write this
-   * field.
+   * The signatures of the run's violations (see {@link signaturesOf}). This field is absent if the test produced no
+   * result.
    */
   signatures: v.optional(list(string)),
   /** The user's `sometimes` assertions, each of which must hold at least once, and whether each did so in this run. */
