@@ -11,10 +11,8 @@ import { basename, join } from 'node:path';
 const modules = new Set([
   'run.ts',
   'commands.ts',
-  'engine.ts',
   'measure.ts',
   'random.ts',
-  'take-turns.ts',
   'history-files.ts',
   'write-lines.ts',
 ]);

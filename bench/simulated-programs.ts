@@ -1,100 +1,155 @@
 /**
- * Measures how many histories of an unmodified Node program the simulation can run and check in an hour of CPU time:
- * `npm run bench -- simulated-programs [MINUTES] [ROUNDS] [CHECKOUT]`. It first runs `labrys nightly` on all CPU cores
- * with a budget of MINUTES. It then runs tests one after another in this process, as `labrys shrink` does. CHECKOUT is
- * a directory with another version of Labrys to measure.
+ * Measures the commands that simulate unmodified Node programs, from their start to their exit. Each command must end
+ * with the expected exit code. The output shows the CPU time of all of a command's processes, and the wall time, which
+ * is meaningful only on an idle machine.
+ *
+ *     npm run bench -- simulated-programs [rows] [--against FOLDER] [--times N]
+ *
+ * - `rows` selects rows by name: `one-test`, `swarm`, `replicated`, `report`, `shrink` or `nightly`.
+ * - `--against` specifies a checkout of another commit, with its dependencies installed. Both versions test the
+ *   programs of this checkout, and they take turns so that other load on the machine affects both equally. Each version
+ *   plans its own tests, so compare the amounts of work that are printed as well as the times.
+ * - `--times` is the number of measurements of which the median is shown. The default is 1.
  */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, globSync, mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { pathToFileURL } from 'node:url';
-import type * as preparing from '../harness/plan/prepare.ts';
-import { loadEngine } from './engine.ts';
-import { readNight, timeCommand } from './commands.ts';
+import { dirname, join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import type { Result } from '../harness/record/result.ts';
+import type { TrendLine } from '../harness/report/trend/trend.ts';
+import { timeCommand } from './commands.ts';
 
-const CONDITION = '--conditions=@labrys/source';
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { against: { type: 'string' }, times: { type: 'string', default: '1' } },
+});
+const root = join(import.meta.dirname, '..');
+const checkouts = [root, ...(values.against === undefined ? [] : [resolve(values.against)])];
 
-// Restart Node with the export condition `@labrys/source`. The checkers are imported by package name, and that
-// condition makes the name resolve to their source files.
-if (!process.execArgv.includes(CONDITION))
-  process.execve?.(process.execPath, [process.execPath, CONDITION, ...process.argv.slice(1)], process.env);
+/** The directories of the programs under test, by the names under which they are copied into each project. */
+const PROGRAMS = {
+  toykv: 'examples/toykv',
+  store: 'harness/simulation/programs/testing',
+  replicated: 'bench/quorum-store',
+};
+const STORE = './store/store-system.ts --runtime sim';
+const TOYKV =
+  './toykv/system.ts --runtime sim --nodes 3 --clients 20 --rate 100 --time 15s --nemesis partition,kill';
 
-const HISTORIES = 5;
-const SECONDS = 15;
-const [minutes = '5', rounds = '4', checkout = join(import.meta.dirname, '..')] = process.argv.slice(2);
-const load = (file: string): Promise<unknown> => import(pathToFileURL(resolve(checkout, file)).href);
-const { prepare } = (await load('harness/plan/prepare.ts')) as typeof preparing;
-const { threads } = await loadEngine(checkout);
+/** The times of one command, in seconds, and its output. */
+interface Timed {
+  readonly cpu: number;
+  readonly wall: number;
+  readonly output: string;
+}
 
-const system = resolve(checkout, 'examples/toykv/system.ts');
-const options = {
-  runtime: 'sim',
-  nodes: 3,
-  clients: 20,
-  rate: 100,
-  nemesis: 'partition,kill',
-  time: `${SECONDS}s`,
-} as const;
-/** The fault schedule is hard-coded, because each version of Labrys would otherwise plan different faults. */
-const faults = Array.from({ length: Math.floor(SECONDS / 2) }, (_, number) => ({
-  number,
-  ...(number % 2 === 0 ? { fault: 'partition', variant: 'halves' } : { fault: 'kill', variant: 'minority' }),
-  atMs: 500 + 2000 * number,
-  durationMs: 1000,
-}));
+/** A temporary project, in which one version of Labrys runs the commands of one measurement. */
+class Project implements Disposable {
+  readonly #folder = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
+  readonly #bin: string;
 
-function night(): void {
-  const folder = mkdtempSync(join(tmpdir(), 'labrys-bench-'));
-  try {
-    // Without `fixedLeader`, later versions would kill the primary at the end and wait for a successor, while earlier
-    // versions would not.
-    const fixed = `import toykv from ${JSON.stringify(system)}; export default { ...toykv, fixedLeader: true };`;
-    writeFileSync(join(folder, 'toykv.mjs'), fixed);
-    // List toykv's stale reads as a known violation. Otherwise the nightly run would spend its time rerunning and
-    // shrinking the failing test.
+  constructor(checkout: string) {
+    this.#bin = join(checkout, 'harness/cli/bin.js');
+    for (const [name, source] of Object.entries(PROGRAMS))
+      cpSync(join(root, source), join(this.#folder.path, name), { recursive: true });
+  }
+
+  /** Runs `labrys` with the words of `line`, followed by `more`. Throws if the exit code is not among `expected`. */
+  run(expected: readonly number[], line: string, ...more: readonly string[]): Timed {
+    const began = performance.now();
+    const command = [process.execPath, this.#bin, ...line.split(' '), ...more];
+    const { status, output, seconds } = timeCommand(command, { cwd: this.#folder.path });
+    if (!expected.includes(status ?? -1))
+      throw new Error(`${command.join(' ')} exited with ${status}:\n${output}`);
+    return { cpu: seconds, wall: (performance.now() - began) / 1000, output };
+  }
+
+  /** Returns the path of the first file in the project that matches a glob pattern. */
+  find(pattern: string): string {
+    const [file] = globSync(pattern, { cwd: this.#folder.path });
+    if (file === undefined) throw new Error(`the command has not written ${pattern}`);
+    return join(this.#folder.path, file);
+  }
+
+  write(name: string, text: string): void {
+    writeFileSync(join(this.#folder.path, name), text);
+  }
+
+  [Symbol.dispose](): void {
+    this.#folder.remove();
+  }
+}
+
+/** The times of a row, and a description of the amount of work that was done in that time. */
+type Measured = Timed & { readonly work: string };
+
+function swarm(project: Project, expected: number, test: string): Measured {
+  const timed = project.run([expected], `test ${test} --nemesis swarm`);
+  const tests = timed.output.match(/^no (violation|verdict) in test/gm)?.length ?? 0;
+  return { ...timed, work: `${tests} tests without a violation` };
+}
+
+const ROWS: Readonly<Record<string, (project: Project) => Measured>> = {
+  /** A single test of a server with stale reads, including the start of Labrys and the report. */
+  'one-test'(project) {
+    const timed = project.run([1], `test ${TOYKV} --seed 1`);
+    const { metrics } = JSON.parse(readFileSync(project.find('results/*/result.json'), 'utf8')) as Result;
+    return { ...timed, work: `${metrics.operations} operations and ${metrics.faults} faults` };
+  },
+  /** A default swarm of a correct HTTP server with a log file. */
+  swarm: (project) => swarm(project, 0, `${STORE} --seed 2`),
+  /** A swarm of a correct server with three replicas. */
+  replicated: (project) => swarm(project, 0, './replicated/system.ts --runtime sim --time 180s --seed 1'),
+  /** A swarm that finds a seeded bug and reports it. */
+  report: (project) => swarm(project, 1, `${STORE} --bug snapshot-no-sync --seed 1`),
+  /** Shrinking the run of `one-test`. */
+  shrink(project) {
+    project.run([1], `test ${TOYKV} --seed 1`);
+    const timed = project.run([0], 'shrink', dirname(project.find('results/*/plan.json')));
+    return { ...timed, work: /^.* → .*$/m.exec(timed.output)?.[0].trim() ?? 'one run' };
+  },
+  /** A nightly run that tries the test of `one-test` with as many seeds as fit into five minutes. */
+  nightly(project) {
+    // List the stale reads as a known violation. Otherwise the nightly run would spend its time on shrinking them.
     const known = [{ signature: 'toykv/register', reason: 'stale reads', until: '2999-01-01' }];
-    writeFileSync(join(folder, 'labrys.config.ts'), `export default ${JSON.stringify({ known })};`);
-    const test = ['./toykv.mjs', ...Object.entries(options).map(([name, value]) => `--${name} ${value}`)];
-    const command = [process.execPath, resolve(checkout, 'harness/cli/bin.js'), 'nightly', test.join(' ')];
-    const timed = timeCommand([...command, '--budget', `${minutes}m`], { cwd: folder });
-    const { runs, tests, violations, seconds } = readNight(folder);
-    if (violations < tests)
-      throw new Error(`only ${violations} of ${tests} tests show the stale reads of toykv`);
-    if (runs.some(({ replays }) => replays))
-      throw new Error('the nightly run did not treat the violations as known');
-    report(
-      `a nightly run of ${tests} tests, with ${(seconds / tests).toFixed(1)} s of load each`,
-      timed.seconds / tests,
+    project.write('labrys.config.ts', `export default ${JSON.stringify({ known })};`);
+    const timed = project.run([0], 'nightly --budget 5m', TOYKV);
+    const lines = readFileSync(project.find('results/trend.jsonl'), 'utf8').trim().split('\n');
+    const searched = lines.map((line) => (JSON.parse(line) as TrendLine).searched).findLast(Boolean);
+    if (searched === undefined) throw new Error(`the nightly run tried no seeds:\n${timed.output}`);
+    const perHour = Math.round((3600 * searched.tests) / timed.cpu);
+    return { ...timed, work: `${searched.tests} histories, or ${perHour} per hour of CPU time` };
+  },
+};
+
+const unknown = positionals.find((name) => !Object.hasOwn(ROWS, name));
+if (unknown !== undefined)
+  throw new Error(`there is no row ${unknown}; the rows are ${Object.keys(ROWS).join(', ')}`);
+const times = Number(values.times);
+if (!Number.isInteger(times) || times < 1) throw new Error('--times should be a whole number of at least 1');
+
+// The first run of each version fills its cache of compiled code.
+for (const checkout of checkouts) {
+  using project = new Project(checkout);
+  project.run([0, 2], `test ${STORE} --time 1s --seed 1`);
+}
+for (const [name, measure] of Object.entries(ROWS)) {
+  if (positionals.length > 0 && !positionals.includes(name)) continue;
+  const rounds = Array.from({ length: times }, () =>
+    checkouts.map((checkout) => {
+      using project = new Project(checkout);
+      return measure(project);
+    }),
+  );
+  const medians = checkouts.map(
+    (_, i) =>
+      rounds.map((round) => round[i] as Measured).toSorted((a, b) => a.cpu - b.cpu)[times >> 1] as Measured,
+  );
+  for (const [i, { cpu, wall, work }] of medians.entries()) {
+    const ratio = i === 0 ? '' : ` (${(cpu / (medians[0] as Measured).cpu).toFixed(2)} × this version)`;
+    const version = i === 0 ? 'this version' : checkouts[i];
+    console.log(
+      `${name}, ${version}: ${cpu.toFixed(1)} s of CPU time${ratio} in ${wall.toFixed(1)} s, for ${work}`,
     );
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
   }
 }
-
-const report = (what: string, seconds: number): void =>
-  console.log(
-    `${what}: ${seconds.toFixed(2)} s of CPU time per history, ${Math.round(3600 / seconds)} per hour`,
-  );
-
-async function measure(firstSeed: number, count: number): Promise<void> {
-  const start = process.cpuUsage();
-  let operations = 0;
-  for (let seed = firstSeed; seed < firstSeed + count; seed++) {
-    const prepared = await prepare(system, { ...options, time: SECONDS * 1000, seed });
-    const { history, result } = await threads.tryTest({ ...prepared, plan: { ...prepared.plan, faults } });
-    if (result.verdict !== 'violation')
-      throw new Error(`seed ${seed} does not show the stale reads of toykv`);
-    operations += history.callTime.length;
-  }
-  const { user, system: kernel } = process.cpuUsage(start);
-  report(
-    `seeds ${firstSeed} to ${firstSeed + count - 1}, with ${Math.round(operations / count)} operations and ${faults.length} faults each`,
-    (user + kernel) / 1e6 / count,
-  );
-}
-
-if (Number(minutes) > 0) night();
-// The first round includes the time that V8 needs to optimize the code.
-for (let round = 0; round < Number(rounds); round++) await measure(1 + round * HISTORIES, HISTORIES);
-// Exit explicitly, because another version of Labrys may leave threads running.
-process.exit();
