@@ -13,7 +13,12 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const [major, minor] = process.versions.node.split('.').map(Number);
 
-if (existsSync(join(root, 'harness/cli/main.ts'))) await startClone();
+// Bun and Deno report a version of Node too, but they lack its module hooks, on which Labrys depends.
+const otherRuntime = ['Bun', 'Deno'].find((name) => name in globalThis);
+
+if (otherRuntime)
+  fail(`${otherRuntime} is not supported, so start Labrys with Node 22.18 or newer, as in \`npx labrys\``);
+else if (existsSync(join(root, 'harness/cli/main.ts'))) await startClone();
 // Node 22.18 is the first version that can run TypeScript files, such as the user's system.
 else if (major > 22 || (major === 22 && minor >= 18)) await import('../../dist/harness/cli/main.js');
 else fail(`Node 22.18 or newer is required, but this is ${process.version}`, 'Install it from nodejs.org.');
@@ -55,6 +60,6 @@ function restart(node, argv) {
 function fail(reason, hint) {
   if (process.argv.includes('--json'))
     console.log(JSON.stringify({ schema: 'labrys/failure@1', verdict: 'could-not-run', reason, hint }));
-  console.error(`labrys: ${reason}.\n  ${hint}`);
+  console.error(`labrys: ${reason}.${hint === undefined ? '' : `\n  ${hint}`}`);
   process.exit(3);
 }

@@ -216,6 +216,14 @@ test('it adds the classes that Node 22 lacks', () => {
   expect(succeed('node', ['--import', `${older}; ${last}`, bin, 'list'])).toMatch(/\nfunction$/);
 });
 
+test.each(['Bun', 'Deno'])('a runtime that defines the global %s is refused in one sentence', (name) => {
+  const defined = `data:text/javascript,globalThis.${name} = {}`;
+  expect(run('node', ['--import', defined, 'node_modules/labrys/harness/cli/bin.js', 'list'])).toMatchObject({
+    status: 3,
+    stderr: `labrys: ${name} is not supported, so start Labrys with Node 22.18 or newer, as in \`npx labrys\`.\n`,
+  });
+});
+
 test('what the nodes of protocols import needs no other package, because they run without any on other machines', () => {
   const dist = 'node_modules/labrys/dist';
   const protocols = globSync(`${dist}/docker/protocols/*/*.js`, { cwd: project }).filter(
