@@ -13,8 +13,10 @@ let hooked = false;
  *   `npm init` does.
  * - An import of `./server.js` finds `server.ts`, because TypeScript requires that spelling with the settings from
  *   `tsc --init`.
+ *
+ * @param checkersUrl the URL of a file in `knossos-js`, for a thread that cannot find that package by itself.
  */
-export function resolveOwnPackages(): void {
+export function resolveOwnPackages(checkersUrl = import.meta.url): void {
   if (hooked) return;
   hooked = true;
   const conditions = import.meta.url.endsWith('.ts') ? ['@labrys/source'] : [];
@@ -23,7 +25,7 @@ export function resolveOwnPackages(): void {
       /^(labrys|knossos-js)(\/|$)/.test(specifier)
         ? next(specifier, {
             ...context,
-            parentURL: import.meta.url,
+            parentURL: specifier.startsWith('labrys') ? import.meta.url : checkersUrl,
             conditions: [...context.conditions, ...conditions],
           })
         : resolveClient(sourceOf(specifier, context.parentURL), context, next),

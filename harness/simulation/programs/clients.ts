@@ -18,7 +18,9 @@ type Methods = Record<string | symbol, ((call?: Call) => unknown) | undefined>;
 
 const channel = Reflect.get(process, Symbol.for('labrys.simulation')) as Channel;
 const send = (...message: FromClients): void => channel.send(message);
-const { systemUrl, members, ports, settings } = JSON.parse(process.argv[2] as string) as ClientsSetup;
+const { systemUrl, checkersUrl, members, ports, settings } = JSON.parse(
+  process.argv[2] as string,
+) as ClientsSetup;
 const { now, after, sleep } = realTime();
 const time = { now, after, sleep };
 
@@ -219,7 +221,7 @@ async function perform(
   }
 }
 
-resolveOwnPackages();
+resolveOwnPackages(checkersUrl);
 // Keep the checkers' modules loaded when this thread is reused for another run. Every workload imports the checkers,
 // which consist of hundreds of modules when Labrys runs from source.
 channel.keepModules(new URL('.', import.meta.resolve('knossos-js')).href);

@@ -14,6 +14,11 @@ import { ClientSession } from '../../drive/sessions.ts';
 /** The settings that the clients' program receives as its command-line argument. */
 export interface ClientsSetup extends Pick<ClusterSpec, 'ports'> {
   readonly systemUrl: string;
+  /**
+   * The URL of the main file of `knossos-js`. It is set only under Yarn's Plug'n'Play, whose module loader does not run
+   * in simulated programs.
+   */
+  readonly checkersUrl?: string;
   readonly members: readonly Omit<Member, 'address'>[];
   readonly settings: Settings;
 }

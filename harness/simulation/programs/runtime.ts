@@ -152,8 +152,11 @@ function startCluster(
  * machine, with the same environment variables and working directory as in the harness.
  */
 function addClients(world: ProgramWorld, setup: ClientsSetup): ProgramMachine {
+  const checkersUrl = 'pnp' in process.versions ? import.meta.resolve('knossos-js') : undefined;
   const { NODE_OPTIONS: _, TMPDIR: __, ...env } = process.env as Record<string, string>;
-  const command = nodeCommand({ command: ['node', CLIENTS_PROGRAM, JSON.stringify(setup)] });
+  const command = nodeCommand({
+    command: ['node', CLIENTS_PROGRAM, JSON.stringify({ ...setup, checkersUrl })],
+  });
   const machine = world.addMachine(CLIENTS, { ...command, env, cwd: process.cwd() });
   machine.onEnd.add(() => {
     throw new ClientError(
