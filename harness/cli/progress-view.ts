@@ -86,7 +86,8 @@ export function lineView(silentMs = 0.7 * lineSeconds * 1000): ProgressView {
       next = now.seconds + lineSeconds;
       printNow(progressLine(now));
     },
-    clear: () => {},
+    // The caller is about to print something.
+    clear: () => void (printedAt = performance.now()),
     [Symbol.asyncDispose]: async () => waits[Symbol.dispose](),
   };
 }
