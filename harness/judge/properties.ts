@@ -25,6 +25,7 @@ import type { Checked } from './checked.ts';
 import { operationsOf } from './counterexample.ts';
 import { isEvaluatedByOperations } from './evaluations.ts';
 import { Explanations, type Mishap } from './explanations.ts';
+import { headlineOf, kindOfFailure, problemOf } from './failure-kinds.ts';
 import type { Finding } from './finding.ts';
 import { count, moment, plural } from './operation-phrases.ts';
 import { leadUpOf } from './lead-up.ts';
@@ -47,6 +48,8 @@ export interface JudgedProperties {
 const LEAST_ACTIONS = 10;
 /** The maximum number of anomalies per property in the result. */
 const MAX_ANOMALIES = 20;
+/** The maximum number of kinds of failure per property in the result. */
+const MAX_KINDS = 5;
 
 type Declaration = AnnotationNamed<'property'>['details'] & { readonly name: string };
 
@@ -98,7 +101,11 @@ export function checkProperties(
   const valid = all.length > 0 ? false : parts.every((part) => part.valid === true) || 'unknown';
   const verdict: Verdict = { checker: PROPERTIES, valid, anomalies: all, facts: {}, parts };
   const [anomaly] = all;
-  const failure = tallies[0]?.failures.find(({ operation }) => operation === anomaly?.impossible);
+  const failure =
+    tallies[0] &&
+    failuresByKind(tallies[0])
+      .flat()
+      .find(({ operation }) => operation === anomaly?.impossible);
   if (anomaly === undefined || failure === undefined) return { checked: { verdict }, ...common };
   const story = leadUpOf(anomaly, history, annotations, {
     at: failure.time,
@@ -127,6 +134,8 @@ class Evaluations {
   /** The time at which the final phase began, in nanoseconds. */
   readonly finalPhase: number;
   readonly hadFaults: boolean;
+  /** The time at which the first fault began, in nanoseconds. */
+  readonly firstFault: number;
   /** The operations that ended with a programming error, or with another error that no fault explains. */
   readonly inexcusable: readonly Operation[];
   readonly #explanations: Explanations;
@@ -137,6 +146,7 @@ class Evaluations {
   constructor(history: History, annotations: readonly Annotation[], requires?: Plan['requires']) {
     const faults = disturbingFaults(recordedFaults(annotations));
     this.hadFaults = faults.length > 0;
+    this.firstFault = (faults[0]?.from ?? Infinity) * 1e9;
     this.finalPhase = phaseAnnotation(annotations, 'final')?.time ?? Infinity;
     this.#explanations = new Explanations(annotations, requires);
     const healed = faults.reduce((last, { to = Infinity }) => Math.max(last, to * 1e9), 0);
@@ -246,21 +256,32 @@ const emptyTally = (declaration: Declaration): Tally => ({
 });
 
 /**
- * Returns the anomalies of a property. Each anomaly is the first failed evaluation for one key, or for the system as a
- * whole.
+ * Groups the failures of a property by their kind. The most common kind comes first, because another run is most likely
+ * to show it again.
+ */
+const failuresByKind = ({ failures }: Tally): readonly (readonly Failure[])[] =>
+  [...Map.groupBy(failures, ({ seen }) => kindOfFailure(seen)).values()].toSorted(
+    (a, b) => b.length - a.length,
+  );
+
+/**
+ * Returns the anomalies of a property. Each anomaly is one failed evaluation for one key, or for the system as a whole.
  */
 function anomaliesOf(tally: Tally, run: Evaluations): readonly Anomaly[] {
   const isUnacknowledged = ({ key }: Failure): boolean =>
     key !== undefined && (run.actionsByKey.get(key) ?? []).every(({ outcome }) => outcome !== 'ok');
   // Prefer keys on which an action succeeded, because there is no doubt that the system received the request.
-  const firsts = [...Map.groupBy(tally.failures, ({ key }) => key).values()]
+  const firsts = [...Map.groupBy(failuresByKind(tally).flat(), ({ key }) => key).values()]
     .flatMap((all) => all.slice(0, 1))
     .toSorted((a, b) => Number(isUnacknowledged(a)) - Number(isUnacknowledged(b)));
   return firsts.slice(0, MAX_ANOMALIES).map((failure): Anomaly => {
     const { key, operation } = failure;
     const actions = key === undefined ? [] : (run.actionsByKey.get(key) ?? []);
+    const isBeforeFaults = run.hadFaults && failure.time < run.firstFault;
+    const stating = (seen: string): string =>
+      `${isBeforeFaults ? 'Before any fault was injected, ' : ''}“${tally.name}” ${circumstances(tally, failure, run)}${seen ? `: ${punctuateForeign(seen)}` : '.'}`;
     const sentences = [
-      `“${tally.name}” ${circumstances(tally, failure, run)}${failure.seen ? `: ${punctuateForeign(failure.seen)}` : '.'}`,
+      stating(failure.seen),
       firsts.length > 1 &&
         `It is violated for ${count(firsts.length)} of ${plural(run.actionsByKey.size, 'key')}.`,
       firsts.every(isUnacknowledged) &&
@@ -274,6 +295,7 @@ function anomaliesOf(tally: Tally, run: Evaluations): readonly Anomaly[] {
       operations: [...actions.map(({ id }) => id), ...(operation === undefined ? [] : [operation])],
       ...(operation !== undefined && { impossible: operation }),
       explanation: sentences.filter(Boolean).join(' '),
+      summary: stating(tally.source === 'command' ? failure.seen : headlineOf(failure.seen)),
     };
   });
 }
@@ -306,6 +328,15 @@ function resultOf(tally: Tally, run: Evaluations, first: Anomaly | undefined): P
     violations,
     errors: errors.length + doubtful.length,
     explanation: first?.explanation,
+    ...(first && {
+      failures: failuresByKind(tally)
+        .slice(0, MAX_KINDS)
+        .map(([{ seen } = { seen: '' }, ...others]) => ({
+          kind: kindOfFailure(seen),
+          count: 1 + others.length,
+          example: problemOf(seen),
+        })),
+    }),
   };
 }
 

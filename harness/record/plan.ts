@@ -68,6 +68,11 @@ const SwarmTotals = record({
 });
 export type SwarmTotals = TypeOf<typeof SwarmTotals>;
 
+const ofFailureRate = { runs: wholeFrom(0), failures: wholeFrom(0) };
+/** How often a test was run, and how many of those runs showed a certain violation. */
+const FailureRate = record(ofFailureRate);
+export type FailureRate = TypeOf<typeof FailureRate>;
+
 /** A phase of a run. The next phase begins when all operations of this phase have completed. */
 export const Phase = record({
   name: oneOf('main', 'final'),
@@ -205,6 +210,19 @@ export const Plan = record({
    * The totals across all tests of a swarm. They are set if the swarm passed and this run was recorded to represent it.
    */
   swarm: v.optional(SwarmTotals),
+  /**
+   * What `labrys shrink` measured on real nodes, if this run is its result: how often this test failed, and how often it
+   * did without its faults. `from` is the command of the original run, and `isSimpler` is false if this is the same test.
+   */
+  shrunk: v.optional(
+    record({
+      ...ofFailureRate,
+      failures: wholeFrom(1),
+      withoutFaults: v.optional(FailureRate),
+      from: command,
+      isSimpler: flag,
+    }),
+  ),
   options: mapOf(string),
   bug: v.optional(text),
   /** The workload and its options. If `inSystem` is true, the workload is defined in the system's file. */

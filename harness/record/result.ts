@@ -138,8 +138,13 @@ export const PropertyResult = record({
    * The number of attempted evaluations that produced no result, for example because a service could not be reached.
    */
   errors: fromZero,
-  /** A description of the first violation. */
+  /** A description of the first violation of the most common kind. */
   explanation: v.optional(string),
+  /**
+   * The different ways in which the property was violated, most common first. Violations have the same `kind` if they
+   * differ only in their keys and numbers.
+   */
+  failures: v.optional(list(record({ kind: string, count: fromZero, example: string }))),
 });
 export type PropertyResult = TypeOf<typeof PropertyResult>;
 

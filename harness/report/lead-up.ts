@@ -4,6 +4,7 @@
  */
 import { isCallback } from '../record/callback-process.ts';
 import type { FaultInterval, PropertyResult, Result, LeadUp } from '../record/result.ts';
+import { kindOfError } from '../support/error-kinds.ts';
 import {
   formatCount,
   formatDuration,
@@ -98,14 +99,17 @@ function describeOperation(operation: LeadUp['operations'][number], leadUpKey: L
 
 /**
  * Returns a sentence that says how many operations and faults are missing from the list of events before a violation.
- * Returns an empty string if the list is complete.
+ * Returns an empty string if the list is complete. The faults that are listed are merely the closest ones, so it also
+ * warns against blaming them.
  */
 export function leadUpOmissions({ omittedOperations, omittedFaults }: LeadUp): string {
   const omitted = [
     ...(omittedOperations > 0 ? [plural(omittedOperations, 'more operation')] : []),
     ...(omittedFaults > 0 ? [plural(omittedFaults, 'more fault')] : []),
   ];
-  return omitted.length === 0 ? '' : `Not shown: ${omitted.join(' and ')}.`;
+  return omitted.length === 0
+    ? ''
+    : `Not shown: ${omitted.join(' and ')}.${omittedFaults > 0 ? ' The cause may be any fault, listed or not.' : ''}`;
 }
 
 /**
@@ -140,10 +144,31 @@ export function leadUpLogLines(
     )
       others.push(line);
   }
-  return [...ofKey.slice(0, MAX_LOG_LINES.ofKey), ...others.slice(0, MAX_LOG_LINES.others)].map(
-    ({ node, at, text }) => ({ at, kind: 'log', text: `${formatName(node)}: ${text}` }),
-  );
+  return [...folded(ofKey).slice(0, MAX_LOG_LINES.ofKey), ...folded(others).slice(0, MAX_LOG_LINES.others)];
 }
+
+/** A log line that occurs more often than this, apart from its numbers, is shown only once. */
+const MAX_REPEATS = 3;
+
+function folded(lines: readonly LogEntry[]): LeadUpLine[] {
+  const groups = Map.groupBy(lines, ({ node, text }) => `${node} ${kindOfError(text)}`).values();
+  return [...groups]
+    .flatMap((alike) => {
+      const note = alike.length > MAX_REPEATS ? ` (and ${plural(alike.length - 1, 'similar line')})` : '';
+      return (note ? alike.slice(0, 1) : alike).map(({ node, at, text }): LeadUpLine => ({
+        at,
+        kind: 'log',
+        text: `${formatName(node)}: ${text}${note}`,
+      }));
+    })
+    .toSorted((a, b) => a.at - b.at);
+}
+
+/** Returns a line for each way in which a property was violated, if there was more than one. */
+export const failureKinds = ({ failures = [] }: PropertyResult): readonly string[] =>
+  failures.length < 2
+    ? []
+    : failures.map(({ count, example }) => `${formatCount(count)} × like “${formatName(example, 200)}”`);
 
 export const propertyGlyph = ({ outcome }: PropertyResult): string =>
   ({ held: '✓', violated: '✗', undecided: '?', 'not reached': '–' })[outcome];

@@ -14,8 +14,15 @@ import { upgradeSummary } from './nodes/versions.ts';
 import { furtherFacts, sentenceParts, type SentencePart } from './verdict-sentence.ts';
 import { textFigure, type TextStyle } from './counterexample/text-figure.ts';
 import { replayCommand } from './replay-command.ts';
-import { propertyCounts, propertyGlyph, leadUpLines, leadUpOmissions, leadUpTitle } from './lead-up.ts';
-import { shrinkCommand } from './shrink-command.ts';
+import {
+  failureKinds,
+  propertyCounts,
+  propertyGlyph,
+  leadUpLines,
+  leadUpOmissions,
+  leadUpTitle,
+} from './lead-up.ts';
+import { causeOf, retestCommand, shrinkCommand } from './shrink-command.ts';
 import { truncate, formatCount, formatName, formatTime, plural, formatDuration } from './format.ts';
 import { localCommand } from '../support/hints.ts';
 import { lastOutputLines } from '../support/last-output.ts';
@@ -53,9 +60,13 @@ export function closingPart(
 ): string {
   const paint = painter(options.colour);
   const folder = options.folder ?? `results/${result.run}`;
+  const cause = causeOf(plan);
   return [
     ...stillSatisfied(result, paint, widthOf(options)),
     ...alsoSatisfied(result, printed, paint, widthOf(options)),
+    ...(cause === undefined
+      ? []
+      : ['', ...wrapped([{ text: escapeControls(cause), kind: 'name' }], paint, widthOf(options))]),
     '',
     ...commands(plan, result, paint, folder),
   ].join('\n');
@@ -229,13 +240,16 @@ function properties(
   const lines = all.slice(0, MOST_PROPERTIES).flatMap((property) => {
     const { name, outcome, explanation } = property;
     const counts = propertyCounts(property, metrics.faults > 0);
-    const isNews = explanation !== undefined && explanation !== counterexample?.anomaly.explanation;
+    const headline = counterexample?.anomaly.summary ?? counterexample?.anomaly.explanation;
+    const details = [
+      ...(explanation === undefined || explanation === headline ? [] : [explanation]),
+      ...failureKinds(property),
+    ];
     return [
       `  ${paint(styleOf[outcome], propertyGlyph(property))} ${formatName(name, 200)}: ${counts}`,
-      ...(isNews
-        ? wrapped([{ text: formatName(explanation, 1000), kind: 'plain' }], paint, width - 2)
-        : []
-      ).map((line) => `  ${line}`),
+      ...details
+        .flatMap((text) => wrapped([{ text: formatName(text, 1000), kind: 'plain' }], paint, width - 2))
+        .map((line) => `  ${line}`),
     ];
   });
   const more = all.length - MOST_PROPERTIES;
@@ -446,5 +460,7 @@ function commands(plan: Plan, result: Result, paint: Paint, runFolder: string): 
   if (replay !== undefined) rows.push(['replay', paint('blue', escapeControls(localCommand(replay)))]);
   const shrink = shrinkCommand(plan, result);
   if (shrink !== undefined) rows.push(['shrink', paint('blue', escapeControls(localCommand(shrink)))]);
+  const retest = retestCommand(plan, result);
+  if (retest !== undefined) rows.push(['after a fix', paint('blue', escapeControls(localCommand(retest)))]);
   return rows.map(([label, text]) => `  ${label.padEnd(12)}${text}`);
 }

@@ -129,7 +129,7 @@ describe.skipIf(missing)(unless(missing, 'an application in a compose file'), { 
     const result = await resultOf([join(folder.path, 'compose.yml'), ...faults]);
     // The fault counts as confirmed only if a reply to a driver script was actually lost.
     expect(result.metrics.faultsConfirmed).toBeGreaterThan(0);
-    expect(result.sentence).toMatch(/^“the first start works” failed in server/);
+    expect(result.sentence).toMatch(/“the first start works” failed in server/);
     const found = new Map(result.properties?.map((property) => [property.name, property]));
     expect(Object.fromEntries([...found].map(([name, { outcome }]) => [name, outcome]))).toEqual({
       'the first start works': 'violated',

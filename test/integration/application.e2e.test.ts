@@ -70,7 +70,7 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'properties on real nodes'), 
     const run = await runTest(TILL, { ...options, results: folder.path });
     expect(run.result?.metrics.faults).toBeGreaterThan(0);
     expect(run.sentence).toMatch(
-      /^“the journal is in order” failed in payments at .* \(till.mjs:1\): \{"order":"k\d+"\}/,
+      /“the journal is in order” failed in payments at .* \(till.mjs:1\): \{"order":"k\d+"\}/,
     );
     expect(readFileSync(run.report ?? '', 'utf8')).toMatch(/What happened to k\d+/);
   });

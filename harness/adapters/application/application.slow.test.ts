@@ -64,7 +64,9 @@ test('a lost reply reveals a retry without an idempotency key', async () => {
 
 test('an assertion of a simulated node counts, although a restart truncates its file', async () => {
   const { result } = await simulate({ bug: 'fails-once', nemesis: 'kill:all', quorum: 'always', time: 3000 });
-  expect(result.sentence).toMatch(/^“the journal is in order” failed in payments at .*\{"order":"k\d+"\}/);
+  expect(result.sentence).toMatch(
+    /^Before any fault was injected, “the journal is in order” failed in payments at .*\{"order":"k\d+"\}/,
+  );
 });
 
 test('a failed request is never a violation', async () => {

@@ -5,6 +5,7 @@ import { formatName } from '../format.ts';
 import { html, type Html } from '../markup/html.ts';
 import type { RunFiles } from '../run-files.ts';
 import {
+  failureKinds,
   propertyCounts,
   propertyGlyph,
   leadUpLines,
@@ -57,7 +58,7 @@ export function propertiesSection({ properties = [], metrics }: Result): Html | 
       <td>
         <span class="${TONES[outcome]}"
           >${propertyGlyph(property)} ${source === 'log' && outcome === 'held' ? 'reached' : outcome}</span
-        >${explanation && html`<br />${formatName(explanation, 1000)}`}
+        >${explanation && html`<br />${formatName(explanation, 1000)}`}${failureKinds(property).map((line) => html`<br />${line}`)}
       </td>
       <td>${propertyCounts(property, metrics.faults > 0)}</td>
     </tr>`;
