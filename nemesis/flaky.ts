@@ -46,6 +46,7 @@ const flaky: Fault = {
     return {
       what: `${shape.what}, down for ${downMs} ms and up for ${upMs} ms`,
       nodes: shape.hit,
+      link: shape.link,
       disables: { cuts: shape.cut, intermittent: true },
       evidence: await probed(() => evidenceOfFlaps(context, passing)),
       heal: once(async () => {

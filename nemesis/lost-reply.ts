@@ -80,6 +80,7 @@ const lostReply: Fault = {
     return {
       what: `${percent(share)} of the ${replies} are lost, then all of them just before the fault ends`,
       nodes: nodesOn(context, links),
+      link: targets.calls[0],
       disables: {},
       evidence,
       heal: once(async () => {

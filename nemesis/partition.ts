@@ -37,6 +37,7 @@ const partition: Fault = {
     return {
       what: shape.what,
       nodes: shape.hit,
+      link: shape.link,
       disables: { cuts: shape.cut },
       evidence: await probed(() => evidenceOfCut(context, shape.cut, before)),
       heal: once(async () => {

@@ -106,11 +106,24 @@ export async function run(words: readonly string[]): Promise<number> {
   program
     .command('shrink')
     .summary('Reduce a violation to a minimal test.')
-    .description('Find the fewest faults, clients and operations that still reproduce a run’s violation.')
+    .description(
+      'Find the smallest test that still reproduces a run’s violation. On real nodes, also measure which fault causes it, and print a regression test.',
+    )
     .argument('<run>', 'a run’s directory in results/')
     .option('--budget <duration>', 'the time limit (default: 30m on real nodes; no limit in the simulation)')
     .option('--yes', TRUST)
     .action(action(async () => (await import('./commands/shrink.ts')).shrink));
+
+  program
+    .command('retest')
+    .summary('Find out whether a violation has been fixed.')
+    .description(
+      'Repeat a failing test on the current code, as often as its failure rate requires, and say whether the violation is still there.',
+    )
+    .argument('<run>', 'a run’s directory in results/, preferably the result of `labrys shrink`')
+    .option('--budget <duration>', 'the time limit (default: none)')
+    .option('--yes', TRUST)
+    .action(action(async () => (await import('./commands/shrink.ts')).retest));
 
   program
     .command('replay')

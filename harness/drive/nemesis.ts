@@ -578,7 +578,7 @@ export class Nemesis {
   ): Promise<InjectedFault | undefined> {
     const { log, journal } = this.#request;
     const { number, variant } = scheduled;
-    const { what, nodes, disables, finished } = injection;
+    const { what, nodes, disables, finished, link } = injection;
     const evidence = withTrigger(injection.evidence, scheduled.trigger);
     const cuts = disables?.intermittent ? undefined : disables?.cuts?.map(nameOf);
     const details = {
@@ -588,6 +588,7 @@ export class Nemesis {
       evidence,
       since,
       cuts,
+      link: variant === 'link' && link ? `${link.from}..${link.to}` : undefined,
       finished,
       leaves: fault.leaves,
       needs: fault.needs,

@@ -60,6 +60,8 @@ const ofInjection = {
   effect: v.optional(string),
   /** The links that the fault blocked. For example, `n1 n2` is the link from n1 to n2. */
   cuts: v.optional(list(string)),
+  /** The link that the variant `link` chose, in the form of a variant, such as `api..db`. */
+  link: v.optional(string),
   /** True if the fault was a scenario, which was already over when the annotation was recorded. */
   finished: v.optional(flag),
   /** The fault's effect on the processes of its nodes. */

@@ -76,6 +76,7 @@ const functions: ChildFunctions = {
   },
   runPart: (request) =>
     interruptibly(async () => {
+      if (await needsNamespaces(request)) enterNamespace();
       using interrupted = interrupts(print);
       // Ignore errors from these calls, because the parent may have been killed.
       const tell = (sent: Promise<unknown>): void => void sent.catch(() => {});

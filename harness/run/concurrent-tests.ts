@@ -23,6 +23,7 @@ interface RunningTest {
 
 export class ConcurrentTests implements AsyncDisposable {
   readonly #processors: number;
+  readonly #runsHere: boolean;
   readonly #observer: Observer;
   readonly #signals: Signals;
   /** The running tests, oldest first. */
@@ -32,8 +33,12 @@ export class ConcurrentTests implements AsyncDisposable {
   readonly #freeBytes = process.availableMemory();
   readonly #failed = new AbortController();
 
-  /** @param observer It receives the progress of the oldest running test, and everything else from all tests. */
-  constructor(processors: number, observer: Observer, signals: Signals) {
+  /**
+   * @param observer It receives the progress of the oldest running test, and everything else from all tests.
+   * @param where With `children`, no test runs in this process, which therefore needs no namespaces.
+   */
+  constructor(processors: number, observer: Observer, signals: Signals, where?: 'children') {
+    this.#runsHere = where === undefined;
     this.#processors = processors;
     this.#observer = observer;
     const discard = AbortSignal.any([signals.discard, this.#failed.signal]);
@@ -66,9 +71,10 @@ export class ConcurrentTests implements AsyncDisposable {
   /** Starts a test. `onEnd` is not called if the test is discarded. */
   start(request: PartRequest, place: Place, onEnd: (part: FinishedPart) => void): void {
     const isFree = (lane: Child | undefined): boolean => this.#running.every(({ child }) => child !== lane);
-    const child = isFree(undefined)
-      ? undefined
-      : (this.#children.find((one) => isFree(one) && !one.call.$closed) ?? this.#newChild(request));
+    const child =
+      this.#runsHere && isFree(undefined)
+        ? undefined
+        : (this.#children.find((one) => isFree(one) && !one.call.$closed) ?? this.#newChild(request));
     const starting = new DisposableStack();
     if (child) starting.use(waitingFor('the next test to start'));
     const test: RunningTest = { place, child, starting, ended: Promise.resolve() };

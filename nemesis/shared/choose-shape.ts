@@ -66,6 +66,7 @@ async function cutLinks(context: FaultContext, variant: string): Promise<Shape |
   return {
     cut,
     hit: nodesOn(context, calls),
+    link: calls[0],
     what: `between ${endsOf(calls, 'from')} and ${endsOf(calls, 'to')}`,
   };
 }

@@ -71,7 +71,7 @@ export function linkFault({
       const { shaping, says, look } = draw(context.random.fork('how'));
       const targets = await (targetsLinks(variant) ? repliesOnLinks : linksOfNodes)(context, variant);
       if ('none' in targets) return nothing(targets.none);
-      const { links, names, traffic } = targets;
+      const { links, names, traffic, call } = targets;
       const network = context.network as Required<Network>; // This cast is safe because the fault requires the capability `shape`.
       const probeAll = async (at: readonly Link[]) =>
         await Promise.all(at.map(async (link) => ({ link, ...(await look(network, link)) })));
@@ -92,6 +92,7 @@ export function linkFault({
       return {
         what: says(traffic),
         nodes: names,
+        link: call,
         disables: {},
         evidence: await probed(async () => evidenceOf(await probeWithRetries(fit), 'degraded')),
         heal: once(async () => {
@@ -114,7 +115,12 @@ const direction = {
  * suitable links, `none` gives the reason.
  */
 type Affected =
-  | { readonly links: readonly Link[]; readonly names: readonly string[]; readonly traffic: string }
+  | {
+      readonly links: readonly Link[];
+      readonly names: readonly string[];
+      readonly traffic: string;
+      readonly call?: Link | undefined;
+    }
   | { readonly none: string };
 
 async function linksOfNodes(context: FaultContext, variant: string): Promise<Affected> {
@@ -142,6 +148,7 @@ async function repliesOnLinks(context: FaultContext, variant: string): Promise<A
   const links = repliesTo(targets.calls);
   return {
     links,
+    call: targets.calls[0],
     names: nodesOn(context, links),
     traffic: `traffic from ${endsOf(links, 'from')} to ${endsOf(links, 'to')}`,
   };

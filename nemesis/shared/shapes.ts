@@ -26,6 +26,8 @@ export interface Shape {
   readonly hit: readonly string[];
   /** A description of the shape, such as `n1 | n2 n3`. */
   readonly what: string;
+  /** The link from a caller to its dependency, if the shape cuts only that. */
+  readonly link?: Link | undefined;
 }
 
 export type ShapeName =

@@ -12,7 +12,7 @@ import { isErrorLine } from '../../support/inspect-error.ts';
 import { printableLine } from '../../support/last-output.ts';
 import { checkChip } from './check-chip.ts';
 import { replayCommand } from '../replay-command.ts';
-import { shrinkCommand } from '../shrink-command.ts';
+import { causeOf, retestCommand, shrinkCommand } from '../shrink-command.ts';
 import { NO_PROOF, statementOf } from '../../record/statement.ts';
 
 /**
@@ -180,6 +180,7 @@ function commands({ plan, result, file }: RunFiles): Html {
   const settings = Object.entries(plan.options);
   const replay = replayCommand(plan, result);
   const shrink = shrinkCommand(plan, result);
+  const retest = retestCommand(plan, result);
   const repeatability =
     plan.runtime === 'vm' || (plan.runtime === 'sim' && result.unrepeatable === undefined)
       ? 'the same run, byte for byte'
@@ -201,8 +202,16 @@ function commands({ plan, result, file }: RunFiles): Html {
     }
     ${
       shrink !== undefined &&
-      html`<h2>Shrink <small>to the fewest operations and faults</small></h2>
+      html`<h2>Shrink <small>to the smallest test that still fails</small></h2>
         ${command(localCommand(shrink))}`
+    }
+    ${
+      retest !== undefined &&
+      html`<h2>Confirm a fix</h2>
+        <p>${causeOf(plan)}</p>
+        ${command(localCommand(retest))}
+        <h2>The test before it was shrunk</h2>
+        ${command(localCommand(plan.shrunk?.from ?? ''))}`
     }
     <dl class="kv">
       <dt>system</dt>

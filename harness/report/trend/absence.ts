@@ -42,6 +42,10 @@ export interface Absence {
   readonly usedSeeds: readonly SeedRange[];
 }
 
+/** Returns how many tests with new seeds must pass, if it took `toFind` tests on average to find the violation. */
+export const runsToConfirmFix = (toFind: number, isSimulated: boolean): number =>
+  Math.max(FACTOR * toFind, isSimulated ? FEWEST.simulated : FEWEST.real);
+
 export const isFixed = ({ fresh, needed, isSeedRepeated }: Absence): boolean =>
   isSeedRepeated && fresh >= needed;
 
@@ -124,7 +128,7 @@ export class Tally {
       last: this.#last,
       toFind,
       fresh: this.#fresh,
-      needed: Math.max(FACTOR * toFind, this.#isSimulated ? FEWEST.simulated : FEWEST.real),
+      needed: runsToConfirmFix(toFind, this.#isSimulated),
       isSeedRepeated: this.#isSeedRepeated,
       usedSeeds: this.#used.ranges,
     };

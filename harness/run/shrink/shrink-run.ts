@@ -1,6 +1,6 @@
 /**
  * Implements `labrys shrink`, which tries to reproduce a run's violation with fewer and fewer faults, clients and
- * operations.
+ * operations. That needs runs that can be repeated exactly, so real nodes have their own search in `shrink-real.ts`.
  */
 import { join } from 'node:path';
 import { UsageError } from '../../errors.ts';
@@ -20,14 +20,15 @@ import { recordedTest } from '../recorded-test.ts';
 import type { Print } from '../store.ts';
 import { ThreadPolicy } from '../thread-policy.ts';
 import { memoized, reduce, untilViolation, type Reduced } from './reduce.ts';
+import { shrinkOnRealNodes } from './shrink-real.ts';
 import { phaseAnnotation } from '../../record/annotations.ts';
 
 const REAL_BUDGET_MS = 30 * 60_000;
 
 /**
  * Shrinks the run in a directory, and records the smallest version as a new run. Ctrl-C ends the search with the
- * smallest version found so far. Throws a {@link UsageError} if the run has no violation, or if the violation does not
- * recur.
+ * smallest version found so far. If the violation does not recur on real nodes, the result is the original run. Throws a
+ * {@link UsageError} if the run has no violation, or if a run that should be repeatable is not.
  */
 export async function shrinkRun(
   { folder, results, budget, isTrusted }: ShrinkRequest,
@@ -35,10 +36,21 @@ export async function shrinkRun(
 ): Promise<Judged> {
   const { plan, result, history, annotations } = await readRun(folder);
   const shown = result.counterexample;
-  if (result.verdict !== 'violation' || shown === undefined || history === undefined)
+  const isReal = plan.runtime !== 'sim' && plan.runtime !== 'vm';
+  if (result.verdict !== 'violation' || (shown === undefined && !isReal) || history === undefined)
     throw new UsageError(`${folder} has no violation to shrink: its verdict is ${result.verdict}`);
   const test = recordedTest(folder, plan, isTrusted);
   using interrupted = interrupts(print);
+  if (isReal || shown === undefined) {
+    const end = AbortSignal.any([interrupted.stop, AbortSignal.timeout(budget ?? REAL_BUDGET_MS)]);
+    const shrunk = await shrinkOnRealNodes(
+      test,
+      { plan, result, history, annotations },
+      { results, end },
+      print,
+    );
+    return shrunk ?? { folder, plan, result };
+  }
   const isSimulated = plan.runtime === 'sim';
   const end = performance.now() + (budget ?? (isSimulated ? Infinity : REAL_BUDGET_MS));
   const isOver = (): boolean => interrupted.stop.aborted || performance.now() > end;
@@ -56,9 +68,7 @@ export async function shrinkRun(
   // produces a different run there, even if it removes no faults or operations.
   const isExact = plan.runtime === 'vm';
   const threads = new ThreadPolicy({ defersViolations: true });
-  const violates = isSimulated
-    ? simulated(checker, threads)
-    : repeated(checker, interrupted, isOver, isExact ? 1 : undefined);
+  const violates = isSimulated ? simulated(checker, threads) : inVirtualMachine(checker, interrupted);
   const attempt = async (reduced: Reduced): Promise<boolean> => {
     // Run the full test even if the time is up, because we would otherwise claim that the violation did not recur.
     if (isOver() && reduced !== all) return false;
@@ -75,8 +85,8 @@ export async function shrinkRun(
   const search = async (): Promise<Test | undefined> => {
     const shows = memoized(attempt);
     // The full test is the most expensive one, and a simulation can skip it if the operations up to the end of the
-    // counterexample reproduce the violation. Real nodes must run it first, to measure how often the violation appears.
-    const isShown = isExact || (isSimulated && (await shows(untilViolation(all, suspects))));
+    // counterexample reproduce the violation.
+    const isShown = isExact || (await shows(untilViolation(all, suspects)));
     if (!isShown && !(await attempt(all))) return undefined;
     const least = await reduce(all, suspects, shows, (reduced) => print(`${runs}: ${describe(reduced)}`));
     print(`${describe(all)} → ${describe(least)}, after ${plural(runs, 'run')}`);
@@ -99,7 +109,7 @@ export async function shrinkRun(
   }
   if (smallest === undefined)
     throw new UsageError(`${folder}: the violation did not appear again`, {
-      hint: 'The system may have changed since that run. On real nodes, the violation may also simply be rare.',
+      hint: 'The system may have changed since that run.',
     });
   const { stop, abandon } = interrupted;
   return await inChild(smallest, results, stop.aborted ? { stop: abandon } : interrupted);
@@ -147,31 +157,16 @@ const simulated =
     return isViolated(run.result, checker);
   };
 
-/** The maximum number of attempts to reproduce the violation for the first time. */
-const MAX_FIRST = 10;
-
-/**
- * Returns a function that checks for the violation on real nodes, where it appears in only some runs. The first call
- * repeats the run until the violation appears. If that took n runs, later calls give up after 3n runs, or after two if
- * n was 1. Provided that the violation is still as frequent as before, a call misses it about one time in twenty.
- *
- * @param tries the number of runs per call, if it is known in advance
- */
-function repeated(checker: string, interrupted: Interrupts, isOver: () => boolean, tries?: number): Violates {
-  return async (test) => {
-    for (let n = 1; n <= (tries ?? MAX_FIRST); n++) {
-      // The caller decides whether there is time for the first run.
-      if (n === 1 ? interrupted.stop.aborted : isOver()) break;
-      await using scratch = await registerRun({ run: 'labrys-shrink', folders: [] });
-      const judged = await inChild(test, join(scratch.folder, 'results'), interrupted).catch(
-        (error: unknown) => {
-          if (error instanceof UsageError) throw error;
-        },
-      );
-      if (!judged || !isViolated(judged.result, checker)) continue;
-      tries ??= n === 1 ? 2 : 3 * n;
-      return true;
-    }
-    return false;
+/** Checks for the violation in the deterministic virtual machine, where one run is enough too. */
+const inVirtualMachine =
+  (checker: string, interrupted: Interrupts): Violates =>
+  async (test) => {
+    if (interrupted.stop.aborted) return false;
+    await using scratch = await registerRun({ run: 'labrys-shrink', folders: [] });
+    const judged = await inChild(test, join(scratch.folder, 'results'), interrupted).catch(
+      (error: unknown) => {
+        if (error instanceof UsageError) throw error;
+      },
+    );
+    return judged !== undefined && isViolated(judged.result, checker);
   };
-}
