@@ -194,6 +194,8 @@ const SHORT_ATTEMPT_MS = 20;
  */
 const RECENT = 10;
 
+const numberOf = ({ id }: RecordedJob): number => Number(id.slice(1));
+
 interface JobState extends RecordedJob {
   /** Whether the job is a probe, that is, a job added during the final phase. */
   readonly isProbe: boolean;
@@ -222,6 +224,8 @@ class Producer implements OperationGenerator<JobsOps> {
   finished = 0;
   /** The workers that have run a job, each with whether it has run one that was added in the final phase. */
   readonly workers = new Map<string, boolean>();
+  /** The highest number of a probe that has succeeded. */
+  lastFinishedProbe = -1;
   /** The time of the first operation, in ms. */
   began: number | undefined;
   readonly #options: JobsOptions;
@@ -286,7 +290,7 @@ class Producer implements OperationGenerator<JobsOps> {
   }
 
   #register(value: readonly RecordedJob[], isProbe: boolean): Invocation<JobsOps> {
-    this.#nextNumber = Math.max(this.#nextNumber, ...value.map(({ id }) => Number(id.slice(1)) + 1));
+    this.#nextNumber = Math.max(this.#nextNumber, ...value.map((job) => numberOf(job) + 1));
     const states = value.map((job) => ({
       ...job,
       isProbe,
@@ -358,6 +362,7 @@ class Producer implements OperationGenerator<JobsOps> {
 
   #onDone(job: JobState): void {
     if (!job.isDone && !job.isProbe) this.finished++;
+    if (job.isProbe) this.lastFinishedProbe = Math.max(this.lastFinishedProbe, numberOf(job));
     for (const done of [job, ...job.mayReplace]) {
       done.isDone = true;
       this.unfinished.delete(done);
@@ -397,7 +402,7 @@ const shortestTestMs = ({ lease, repeats }: JobsOptions): number =>
 /**
  * Generates the final phase, which waits until all jobs have succeeded, and long enough to notice if a canceled job
  * runs anyway. Meanwhile, it adds a small extra job (a probe) twice a second. The first probe must run like any other
- * job, and the later probes show how long the queue kept accepting jobs. The phase then goes on for up to `within`
+ * job, and so must a probe that a later one has overtaken. The later probes show how long the queue kept accepting jobs. The phase then goes on for up to `within`
  * until every worker that ran a job has also run a probe.
  */
 class Drain implements OperationGenerator<JobsOps> {
@@ -427,13 +432,16 @@ class Drain implements OperationGenerator<JobsOps> {
   next({ time, random }: Turn): Invocation<JobsOps> | 'wait' | 'done' {
     const now = time / 1e6;
     const began = (this.#began ??= now);
-    const { finished, unfinished, workers } = this.#producer;
+    const { finished, unfinished, workers, lastFinishedProbe } = this.#producer;
     if (finished > this.#progress.finished) this.#progress = { finished, at: now };
     const { within, delay, backoff } = this.#options;
-    const isWaiting = unfinished.values().some(({ id, isProbe }) => !isProbe || id === this.#first);
+    const overtaken = unfinished.values().find((job) => job.isProbe && numberOf(job) < lastFinishedProbe);
+    const isWaiting =
+      overtaken !== undefined ||
+      unfinished.values().some(({ id, isProbe }) => !isProbe || id === this.#first);
     const needed = isWaiting
       ? Math.max(
-          (this.#probes.get(this.#first) ?? began) + within + delay + PROBE_INTERVAL_MS,
+          (this.#probes.get(overtaken?.id ?? this.#first) ?? began) + within + delay + PROBE_INTERVAL_MS,
           this.#progress.at + within / 2,
         )
       : began + Math.min(within, Math.max(delay, backoff)) + PROBE_INTERVAL_MS;

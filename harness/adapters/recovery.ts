@@ -11,6 +11,11 @@ export const PATIENCE_NS = 20e9;
 /** How long the final phase waits before it repeats an operation that ended in an error, in nanoseconds. */
 export const RETRY_NS = 1e9;
 /**
+ * How many calls must be answered without an error in between. A single success would not reveal a connection pool in
+ * which only some of the connections are broken.
+ */
+export const STREAK = 30;
+/**
  * A slow action has recovered once it has worked for one of these times, in nanoseconds, with at least so many calls.
  */
 const SLOW_STREAKS = [
@@ -36,11 +41,6 @@ export interface RecoveryOptions {
    */
   readonly steps: ReadonlyMap<string, readonly string[]>;
   readonly newKey: () => Key;
-  /**
-   * How many calls must be answered without an error in between. A single success would not reveal a connection pool in
-   * which only some of the connections are broken.
-   */
-  readonly streak: number;
   /** The maximum number of calls that are in progress at the same time. */
   readonly concurrency: number;
 }
@@ -111,7 +111,7 @@ export class RecoveryProbes implements OperationGenerator<Operations> {
       return void this.#waiting.push(...replicas.map((via) => attemptsAt({ ...probe, via }, steps)));
     if (attempts.streak++ === 0) attempts.since = this.#now;
     if (
-      attempts.streak < this.#options.streak * 2 ** attempts.relapses &&
+      attempts.streak < STREAK * 2 ** attempts.relapses &&
       !SLOW_STREAKS.some(({ ns, calls }) => this.#now - attempts.since >= ns && attempts.streak >= calls)
     )
       this.#waiting.push({ ...attempts, step: 0, key: undefined });

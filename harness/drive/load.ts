@@ -31,7 +31,7 @@ import { ClientSession, Sessions, type SessionRules } from './sessions.ts';
 import type { SuspectNodes } from './suspect-nodes.ts';
 import { TargetedReads } from './targeted-reads.ts';
 import { messageOf, withTimeout } from './timeout.ts';
-import { WorkingOperations } from './working-operations.ts';
+import { CONNECT, WorkingOperations } from './working-operations.ts';
 
 export interface Counts extends OutcomeCounts {
   /** The number of scheduled operations that were dropped because all clients were busy. */
@@ -352,7 +352,7 @@ export class Load {
   #connect(worker: ClientWorker): void {
     const onOpen = (): void => {
       this.#errors.connected();
-      this.#track('connect', worker.node.name, this.#time.now());
+      this.#track(CONNECT, worker.node.name, this.#time.now());
       this.#request.programs?.started(worker);
       this.#onIdle(worker);
     };
@@ -360,7 +360,7 @@ export class Load {
       this.#countError('connect', error);
       const { name } = worker.node;
       if (!this.#request.programs) this.#errors.notConnected(name, error, this.#request.hadFaults());
-      this.#track('connect', name, this.#time.now(), messageOf(error), true);
+      this.#track(CONNECT, name, this.#time.now(), messageOf(error), true);
       this.#request.programs?.started(worker, error);
       this.#sessions?.mayMove(worker, 'failure');
     });

@@ -59,7 +59,11 @@ async function checked(given: Given) {
     }
   };
   const check = new RecoveryCheck({
-    plan: { ...basePlan, outages },
+    plan: {
+      ...basePlan,
+      outages,
+      faults: [{ number: 0, fault: 'kill', variant: 'one', atMs: 0, durationMs: 1 }],
+    },
     system: {},
     workload: {},
     faults: [],

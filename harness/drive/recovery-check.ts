@@ -7,7 +7,7 @@ import type { ClientPrograms } from './client-programs.ts';
 import type { Nemesis } from './nemesis.ts';
 import { extendedWhileBusy, isOverloaded } from './ready.ts';
 import type { DriveRequest } from './request.ts';
-import type { BrokenOperation, WorkingOperations } from './working-operations.ts';
+import { CONNECT, type BrokenOperation, type WorkingOperations } from './working-operations.ts';
 
 /**
  * A system that acknowledges no write for this long is considered not to have recovered. The limit is extended on a
@@ -62,6 +62,8 @@ export interface RecoveryCheckRequest extends DriveRequest {
 export class RecoveryCheck {
   readonly #request: RecoveryCheckRequest;
   #writes = 0;
+  /** The time at which the check began. */
+  #began = 0;
   /** The time at which the latest acknowledged write was invoked. */
   #lastWriteAt = -Infinity;
   /** The operation names of all writes that have been acknowledged. */
@@ -141,12 +143,16 @@ export class RecoveryCheck {
     // out of stock.
     if (this.#request.workload.hasProperties) return;
     if (this.#request.signal.aborted || (this.#writes === 0 && !this.#hasTriedWrites)) return;
+    this.#began = this.#request.time.now();
+    const hasFaults = plan.faults.length > 0;
+    // Without faults, the verdict already says so if no write has ever succeeded.
+    if (!hasFaults && this.#writes === 0) return;
     const outages = plan.outages && !this.#request.system.needsEveryNode ? await this.#nodesToKill() : [];
     const isWell = this.#lastWriteAt > this.#healedAt && this.#broken().length === 0 && !this.#mayStillErr;
     if (outages.length === 0 && isWell) return;
     let mayWork = await this.#withLoad(phase, source, async () => {
       const seconds = this.#extended(recoverySeconds);
-      if (!(await this.#acknowledgesWrite(seconds))) {
+      if (hasFaults && !(await this.#acknowledgesWrite(seconds))) {
         this.recordFailure(`no write succeeded within ${seconds} s after all faults were healed`);
         return false;
       }
@@ -201,7 +207,7 @@ export class RecoveryCheck {
   /** True if many writes have been tried, so that a run without a successful one is bad news. */
   get #hasTriedWrites(): boolean {
     const { working, workload } = this.#request;
-    return working.failuresExcept(['connect', ...(workload.reads ?? [])]) >= withoutErrors.operations;
+    return working.failuresExcept([CONNECT, ...(workload.reads ?? [])]) >= 2 * leastFailures;
   }
 
   /** True if errors have occurred since the last fault, and it is too early to tell whether they have stopped. */
@@ -210,9 +216,14 @@ export class RecoveryCheck {
     const { invokedAt, endedAt, successesSince, message } = working.lastError;
     // It takes longer to learn that a request was lost than that it failed.
     const delayNs = isNoAnswer(message) ? endedAt - invokedAt + LATE_ANSWER_NS : 0;
+    // A timeout at the very end of the load may be a slow response, or the first sign that requests are being lost.
+    const explainedUntil = Math.max(
+      this.#healedAt + aftermathOf(system.electionSeconds),
+      delayNs > 0 ? this.#began : -Infinity,
+    );
     return (
       invokedAt >= this.#healedAt &&
-      time.now() < this.#healedAt + aftermathOf(system.electionSeconds) + pastAftermathNs + delayNs &&
+      time.now() < explainedUntil + pastAftermathNs + delayNs &&
       (successesSince < withoutErrors.operations || time.now() < endedAt + withoutErrors.ns)
     );
   }
@@ -236,9 +247,9 @@ export class RecoveryCheck {
     const { name, nodes, workedAt, error } = broken;
     const where = new Intl.ListFormat('en-GB').format(nodes);
     this.#doubt(
-      `${name} did not succeed at ${where} within ${seconds} s after all faults were healed` +
+      `${name} did not succeed at ${where} within ${seconds} s after ${plan.faults.length > 0 ? 'all faults were healed' : 'the load should have ended'}` +
         (workedAt > 0
-          ? `, although it had worked ${workedAt > 1 ? `at ${workedAt} nodes before the faults` : 'earlier'}`
+          ? `, although it had worked ${workedAt > 1 ? `at ${workedAt} nodes earlier` : 'earlier'}`
           : '') +
         (error ? `. The last error was “${error.slice(0, 200)}”` : ''),
     );

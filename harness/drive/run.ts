@@ -404,8 +404,7 @@ export class RunDriver {
       if (plan.faults.length > 0)
         await restoreMembers(this.#request, cluster.nodes, log, (...step) => this.#note(...step));
       await recover(this.#readiness, cluster.nodes, signal, log);
-      if (plan.faults.length === 0) return;
-      await time.sleep(settleMs, signal);
+      if (plan.faults.length > 0) await time.sleep(settleMs, signal);
     } catch (error) {
       if (signal.aborted) return;
       // A problem with the environment, such as a lost machine, says nothing about the system.

@@ -15,6 +15,12 @@ interface Outcomes {
   hasErred?: true;
 }
 
+/** The name under which opening a client is tracked like an operation. */
+export const CONNECT = 'connect';
+
+/** An operation has stopped working if it has failed this many times in a row, over at least this time. */
+const STOPPED = { failures: 10, ns: 1e9 };
+
 /** A kind of operation that does not work as well as it did before the faults. */
 export interface BrokenOperation {
   readonly name: string;
@@ -40,6 +46,8 @@ export interface BrokenOperation {
 export class WorkingOperations {
   /** The outcomes, by the name of the operation and then by the node to which the client was connected. */
   readonly #outcomes = new Map<string, Map<string, Outcomes>>();
+  /** For each kind of operation, the number of failures since it last succeeded at any node. */
+  readonly #failuresInRow = new Map<string, number>();
   /**
    * The latest error that was not a refusal: when its operation was invoked and ended, how many have succeeded since,
    * and its message.
@@ -50,6 +58,7 @@ export class WorkingOperations {
     const outcomes = this.#at(name, node);
     outcomes.lastSuccess = Math.max(outcomes.lastSuccess, invokedAt);
     outcomes.failures = 0;
+    this.#failuresInRow.delete(name);
     this.lastError.successesSince++;
     if (!hadFaults) (outcomes.beforeFaults ??= { first: invokedAt, last: invokedAt }).last = invokedAt;
   }
@@ -65,12 +74,15 @@ export class WorkingOperations {
     outcomes.lastFailure = Math.max(outcomes.lastFailure, invokedAt);
     outcomes.failedAt = now;
     outcomes.failures++;
+    // Clients that are connected do not connect again, so the failures of a single client would look like a series.
+    if (name !== CONNECT) this.#failuresInRow.set(name, (this.#failuresInRow.get(name) ?? 0) + 1);
     outcomes.error = error;
   }
 
   /**
    * Returns the operations that work at too few nodes, except those that have only ever been refused. An operation
-   * works at a node if it has succeeded there since `healedAt`, or has not failed since its last success.
+   * works at a node if it has succeeded there since `healedAt`, or has not failed since its last success. An operation
+   * that has lately only failed, at every node, is broken even if it has succeeded since `healedAt`.
    */
   broken(healedAt: number): BrokenOperation[] {
     return [...this.#outcomes].flatMap(([name, byNode]) => {
@@ -84,8 +96,13 @@ export class WorkingOperations {
           (one) => spans.filter(({ first, last }) => first <= one.first && one.first <= last).length,
         ),
       );
+      const lastAnywhere = Math.max(...all.map(({ lastSuccess }) => lastSuccess));
+      const hasStopped =
+        (this.#failuresInRow.get(name) ?? 0) >= STOPPED.failures &&
+        all.some(({ failedAt }) => failedAt > lastAnywhere + STOPPED.ns);
+      const since = hasStopped ? Infinity : healedAt;
       const failing = [...byNode].filter(
-        ([, { lastSuccess, lastFailure }]) => lastSuccess < healedAt && lastSuccess < lastFailure,
+        ([, { lastSuccess, lastFailure }]) => lastSuccess < since && lastSuccess < lastFailure,
       );
       const [latest] = failing.map(([, one]) => one).toSorted((a, b) => b.failedAt - a.failedAt);
       if (latest === undefined || all.length - failing.length >= workedAt) return [];

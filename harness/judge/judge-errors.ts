@@ -20,6 +20,8 @@ export interface ErrorOptions extends Partial<Pick<AnyWorkload, 'ignoreLateAnswe
 
 /** How long a node may still report errors after it has first served an operation, in nanoseconds. */
 const WARM_UP_NS = 1e9;
+/** After a deadline of this many milliseconds, a request counts as lost even if no late answer was awaited. */
+const LONG_DEADLINE_MS = 10_000;
 /**
  * Some errors are probably just slow responses: those that a busy machine may have caused, and timeouts after which
  * Labrys did not wait for a late answer, as at the end of the load. They need no other explanation unless they exceed
@@ -75,7 +77,8 @@ export function judgeErrors(
     if (!isDamage[index] && (isRefusal || isStartingUp(id) || to >= stop)) continue;
     if (explanations.explains(mishap)) continue;
     const wasAwaited =
-      !ignoreLateAnswers.includes(what) && waitedUntil >= from + deadlineMs * 1e6 + LATE_ANSWER_NS;
+      deadlineMs >= LONG_DEADLINE_MS ||
+      (!ignoreLateAnswers.includes(what) && waitedUntil >= from + deadlineMs * 1e6 + LATE_ANSWER_NS);
     const maybeSlow = (isTimeout[index] && !wasAwaited) || explanations.mayBeMachine(mishap);
     (maybeSlow ? found.slow : found.unexplained).push(mishap);
   }

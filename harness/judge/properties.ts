@@ -376,13 +376,6 @@ function findingsOf(run: Evaluations, requires: Plan['requires']): Finding[] {
       calls.length >= LEAST_ACTIONS,
     ),
     recoveryFinding(probes, noun, run),
-    finding(
-      'properties were checked after the faults',
-      whyUnchecked(open, run),
-      lastError(open?.errors ?? []),
-      open !== undefined,
-    ),
-    inexcusableFinding(run, isCommands),
     isCommands &&
       finding(
         'failed checks can be trusted',
@@ -390,6 +383,13 @@ function findingsOf(run: Evaluations, requires: Plan['requires']): Finding[] {
           `${doubt.name} failed at ${moment(doubt.time / 1e9)}, possibly because a service was unavailable`,
         ` Its output was: ${doubt?.seen}. If a check cannot reach a service, the last thing that it prints should be that error.`,
       ),
+    finding(
+      'properties were checked after the faults',
+      whyUnchecked(open, run),
+      lastError(open?.errors ?? []),
+      open !== undefined,
+    ),
+    inexcusableFinding(run, isCommands),
     !isCommands &&
       finding(
         `at least ${LEAST_ACTIONS} actions succeeded`,

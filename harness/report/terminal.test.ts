@@ -30,7 +30,8 @@ test('a violation has a sentence, a figure, all checks, and commands', () => {
 
   report      results/2026-11-21T02-14-07-toykv-register-4711/index.html
   reproduce   npx labrys test toykv -w register --nemesis partition,pause,kill --seed 4711 --time 50s
-  re-check    npx labrys check results/2026-11-21T02-14-07-toykv-register-4711`.trim(),
+  re-check    npx labrys check results/2026-11-21T02-14-07-toykv-register-4711
+  shrink      npx labrys shrink results/2026-11-21T02-14-07-toykv-register-4711`.trim(),
   );
 });
 

@@ -69,6 +69,19 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     says: /no fault explains.* returned 500/,
   },
   {
+    behavior: 'reads-hang',
+    about: 'After the database has restarted, every tenth read hangs for good.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /no answer/,
+  },
+  {
+    behavior: 'one-is-locked',
+    about: 'One of two API servers answers 409 to every order.',
+    verdict: 'undecided',
+    says: /the table is locked/,
+  },
+  {
     behavior: 'garbles',
     workload: 'totals',
     about: 'Just after a restart, the shop responds with 200 and a body that is not JSON.',
@@ -164,6 +177,12 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
   {
     behavior: 'limits-rate',
     about: 'Every fourth request gets 429.',
+    verdict: 'pass',
+  },
+  {
+    behavior: 'plain',
+    workload: 'parallel',
+    about: 'An action sends two writes at once, and one of them gets 409 before the other has been answered.',
     verdict: 'pass',
   },
   {

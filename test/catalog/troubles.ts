@@ -81,6 +81,19 @@ export const TROUBLES: readonly Trouble[] = [
     'After a restart, one request in seven is never answered.',
   ),
   doubts('never-writes', RESTARTS, /no write succeeded/, 'Every write is refused from the start.'),
+  doubts(
+    'fills-up',
+    CALM,
+    /did not succeed/,
+    'After 3 s, every write is refused for good, although there is no fault.',
+  ),
+  doubts(
+    'wedges',
+    CALM,
+    /did not succeed|no answer/,
+    'Shortly before the end of the load, writes begin to hang for good.',
+  ),
+  passes('backups', CALM, 'Writes are refused for three of every four seconds.'),
   doubts('login-damaged', RESTARTS, /users is corrupt/, 'Opening one of the clients reports damaged data.'),
   doubts(
     'login-fails',

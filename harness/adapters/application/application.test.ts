@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { application, type Application, type Check, type InvariantContext } from './application.ts';
+import { ROUTINE_STATUSES } from '../../support/error-kinds.ts';
 import { CallLog, evaluation, resultOfAction } from './client.ts';
 import { Exchanges } from './exchanges.ts';
 
@@ -54,7 +55,9 @@ test.for<[string[], () => unknown, string]>([
   [['POST a 429'], fails, 'NotApplied'],
   [['POST a 409'], fails, 'NotApplied'],
 ])('an action that has received %j ends as expected: %#', async ([responses, action, expected]) => {
-  const outcome = await resultOfAction(action, after(...responses), () => false).then(
+  const outcome = await resultOfAction(action, after(...responses), (status) =>
+    ROUTINE_STATUSES.includes(status),
+  ).then(
     () => 'ok',
     ({ name }: Error) => name,
   );

@@ -58,10 +58,10 @@ export async function startApplication(
     };
     const replicas = replicasOf.get(action) as Replicas;
     try {
-      const sharesKey = (): boolean =>
-        ((definition.callsPerKey ?? 1) > 1 || log.viewFromNow(key)().length > 1) &&
+      const isNormal = (status: number): boolean =>
+        (isRoutine(status) || (definition.callsPerKey ?? 1) > 1 || log.viewFromNow(key)().length > 1) &&
         !replicas.refusesEverything(routes.chosen);
-      const result = await resultOfAction(() => definition.actions[action]?.(context), exchanges, sharesKey);
+      const result = await resultOfAction(() => definition.actions[action]?.(context), exchanges, isNormal);
       end('ok', result);
       if (probe) return { replicas: replicas.working, result };
       replicas.count(routes.chosen, 'accepted');
@@ -190,17 +190,17 @@ const afterRetry = (seen: string): Error => new Inexcusable(`after a repeated re
  * Calls an action, and resolves with its result in a form that the history can store. Rejects unless the system has
  * acknowledged the call. The error is a `NotApplied` if the call has certainly had no effect.
  *
- * @param sharesKey returns whether other calls use the same key, which makes any refusal a normal event
+ * @param isNormal returns whether a refusal with this status is a normal event for a healthy system
  */
 export async function resultOfAction(
   action: () => unknown,
   exchanges: Exchanges,
-  sharesKey: () => boolean,
+  isNormal: (status: number) => boolean,
 ): Promise<unknown> {
   const refused = ({ message, status }: StatusError): Error =>
-    exchanges.mayHaveWritten || status >= 500
+    exchanges.mayHaveWritten || exchanges.pendingWrites.size > 0 || status >= 500
       ? new (isRoutine(status) ? RoutineError : ExpectedError)(message)
-      : new Refused(message, { unexpected: !isRoutine(status) && !sharesKey() });
+      : new Refused(message, { unexpected: !isNormal(status) });
   let result: unknown;
   try {
     result = await exchanges.during(action);
@@ -211,7 +211,8 @@ export async function resultOfAction(
     if (failure !== undefined && (isFailedAssertion(error) || isMistake(error)))
       throw failure instanceof StatusError ? refused(failure) : (failure as Error);
     if (isFailedAssertion(error)) {
-      if (lastStatus === 409) throw refused(new StatusError(lastAnswers.at(-1) as string, lastStatus));
+      if (lastStatus !== undefined && isRoutine(lastStatus))
+        throw refused(new StatusError(lastAnswers.at(-1) as string, lastStatus));
       const seen = [`an assertion failed: ${describeAssertion(error)}`, ...lastAnswers].join('; ');
       throw exchanges.hasRetried ? afterRetry(seen) : new Violation(seen);
     }

@@ -20,8 +20,11 @@ export interface Request {
   readonly body?: string | undefined;
 }
 
-const isRead = ({ method }: Request): boolean => /^(GET|HEAD|OPTIONS)$/i.test(method);
+export const isRead = ({ method }: Pick<Request, 'method'>): boolean => /^(GET|HEAD|OPTIONS)$/i.test(method);
 const idOf = ({ method, target, body = '' }: Request): string => `${method} ${target} ${body}`.trimEnd();
+/** Returns a value that is equal for a request and its retry. A write with an unknown body is never known to be a retry. */
+const identityOf = (request: Request): string | symbol =>
+  isRead(request) || request.body !== undefined ? idOf(request) : Symbol();
 
 /**
  * Returns whether a status means that the client should ask again later. For a request that changes data, a conflict or
@@ -51,12 +54,14 @@ export class Exchanges {
   lastStatus: number | undefined;
   /** False as long as it is certain that the call has not changed anything. */
   mayHaveWritten = false;
+  /** The writes that have been sent and have not ended yet. They may still take effect. */
+  readonly pendingWrites = new Set<object>();
   /** True if a request failed or was told to try again later, and was answered when the function repeated it. */
   hasRetried = false;
   /** True if the body of a response may have been cut off without an error. */
   mayBeCutOff = false;
   /** The error of each request that has failed or was told to try again later, and has not been answered since. */
-  readonly #unanswered = new Map<string, { readonly error: unknown; readonly isWrite: boolean }>();
+  readonly #unanswered = new Map<string | symbol, { readonly error: unknown; readonly isWrite: boolean }>();
   readonly #accepted = new Set<string | symbol>();
   #hasWritten = false;
   #refusal: StatusError | undefined;
@@ -81,16 +86,15 @@ export class Exchanges {
 
   /** Records a response. `answer` describes the request and the response for error messages. */
   answered(request: Request, status: number, answer: string): void {
-    const id = idOf(request);
+    const id = identityOf(request);
     this.note(answer);
     this.lastStatus = status;
     if (isNoAnswer(request, status))
       this.#unanswered.set(id, { error: new StatusError(answer, status), isWrite: !isRead(request) });
     else if (this.#unanswered.delete(id)) this.hasRetried = true;
-    const same = isRead(request) || request.body !== undefined ? id : Symbol();
-    if (!isRefusal(status)) this.#accepted.add(same);
+    if (!isRefusal(status)) this.#accepted.add(id);
     if (isRead(request) && this.#hasWritten) return;
-    this.#refusal = this.#accepted.has(same) ? undefined : new StatusError(answer, status);
+    this.#refusal = this.#accepted.has(id) ? undefined : new StatusError(answer, status);
     if (isRead(request)) return;
     this.#hasWritten = true;
     // A proxy responds with 408 or 499 when it stops waiting, whether or not the service goes on with the request.
@@ -99,7 +103,7 @@ export class Exchanges {
 
   /** Records that a request ended with an error that the function had to handle. */
   failed(request: Request, error: unknown): void {
-    this.#unanswered.set(idOf(request), { error, isWrite: !isRead(request) });
+    this.#unanswered.set(identityOf(request), { error, isWrite: !isRead(request) });
     this.mayHaveWritten ||= !isRead(request);
     this.#refusal = undefined;
   }
@@ -144,11 +148,16 @@ function subscribeOnce(): void {
     const owner = owners.get(request);
     if (owner === undefined) return;
     owner.mayBeCutOff = true;
+    if (status === undefined || status >= 200) owner.pendingWrites.delete(request);
     if (status === undefined) owner.failed(sent, error);
     else if (status >= 200) owner.answered(sent, status, `${idOf(sent)} returned ${status}`);
   };
   for (const name of ['undici:request:create', 'http.client.request.created'])
-    subscribe(name, (message) => owners.set((message as Published).request, current.getStore()));
+    subscribe(name, (message) => {
+      const [{ request }, owner] = [message as Published, current.getStore()];
+      owners.set(request, owner);
+      if (!isRead(request)) owner?.pendingWrites.add(request);
+    });
   for (const name of [
     'undici:request:headers',
     'undici:request:error',

@@ -1,7 +1,7 @@
 import type { Key, Operations } from 'knossos-js';
 import { AFTERMATH_NS } from 'knossos-js/authoring';
 import type { Invocation, Observation, OperationGenerator, Property, Turn } from '../../workload.ts';
-import { PATIENCE_NS, RecoveryProbes, RETRY_NS } from '../recovery.ts';
+import { PATIENCE_NS, RecoveryProbes, RETRY_NS, STREAK } from '../recovery.ts';
 
 type Next = Invocation<Operations> | 'wait' | 'done';
 
@@ -112,8 +112,6 @@ export class Traffic implements OperationGenerator<Operations> {
   }
 }
 
-/** How many calls in a row show that an action or an invariant has recovered. */
-const STREAK = 30;
 /**
  * How long an invariant is evaluated at most in order to see its errors stop, in nanoseconds. No fault explains them
  * for so long.
@@ -135,7 +133,7 @@ export const finalOperations = (
   traffic: Traffic,
 ): OperationGenerator<Operations> =>
   new RecoveryProbes(
-    { steps: traffic.steps, newKey: () => traffic.newKey(), streak: STREAK, concurrency: Infinity },
+    { steps: traffic.steps, newKey: () => traffic.newKey(), concurrency: Infinity },
     () => new FinalChecks(invariants, traffic.keys),
   );
 

@@ -1,6 +1,6 @@
 import type { Service } from '../../runtime.ts';
 import type { Random } from '../../random.ts';
-import { Exchanges, StatusError, unobserved } from './exchanges.ts';
+import { Exchanges, isRead, StatusError, unobserved } from './exchanges.ts';
 import type { Services } from './types.ts';
 
 /** The maximum number of characters of a response that an error message quotes. */
@@ -115,6 +115,7 @@ export function servicesFor(
     };
     const stop = init.signal ? AbortSignal.any([signal, init.signal]) : signal;
     let response, body, mayBeDone;
+    if (!isRead(request)) exchanges.pendingWrites.add(request);
     try {
       [response, mayBeDone] = await follow(given, { ...init, signal: stop });
       // Read the body here, so that a connection that breaks halfway through it counts as a failed request.
@@ -122,6 +123,8 @@ export function servicesFor(
     } catch (error) {
       exchanges.failed(request, error);
       throw error;
+    } finally {
+      exchanges.pendingWrites.delete(request);
     }
     const { status, statusText, headers } = response;
     exchanges.mayBeCutOff ||= !headers.has('content-length') && !headers.has('transfer-encoding');

@@ -111,7 +111,7 @@ const FAILED_REQUEST = new RegExp(
   [
     /connect(?!ed)|(dis|not |n’t |n't )connected|time(d |-)?out|deadline|unavailable|unreachable|refused|broken pipe/,
     /socket|\bEOF\b|\bno (reply|response|answer)|\bcurl: \(|HTTP ?Error|shutting down|starting up|try again/,
-    new RegExp(`\\b(got|returned|answered|HTTP|code) (000|50[0234]|${ROUTINE_STATUS})\\b`),
+    new RegExp(`\\b(got|returned|answered|HTTP|code|ERROR) (000|50[0234]|${ROUTINE_STATUS})\\b`),
   ]
     .map(({ source }) => source)
     .join('|'),
@@ -120,7 +120,7 @@ const FAILED_REQUEST = new RegExp(
 
 /** Matches the messages of a program that received a status that is normal for a healthy system. */
 const ROUTINE = new RegExp(
-  `(returned error:|HTTP Error|HTTP/[\\d.]+|\\b(status( code)?:?|got|returned|answered|HTTP|code)) (${ROUTINE_STATUS})\\b|too many requests`,
+  `(returned error:|HTTP Error|HTTP/[\\d.]+|\\b(status( code)?:?|ERROR|got|returned|answered|HTTP|code)) (${ROUTINE_STATUS})\\b|too many requests`,
   'i',
 );
 
@@ -144,6 +144,9 @@ function lastMessage(lines: readonly string[]): readonly string[] {
   return lines.slice(Math.max(0, lines.findLastIndex(isMessage)));
 }
 
+/** Matches the line after which Python or Node quotes a line of the program, whose words say nothing about the error. */
+const BEFORE_SOURCE = /^\s*File ".*", line \d+|^(file:\/\/)?\/\S+:\d+$/;
+
 /**
  * Returns whether a driver command that has failed says that it saw something wrong, rather than that a request did not
  * succeed. Such a command exits with 1, and its last words are a message of its own.
@@ -151,7 +154,7 @@ function lastMessage(lines: readonly string[]): readonly string[] {
  * @param isUsual returns whether the command also prints this line when it succeeds
  */
 export function reportsProblem({ code, lastWords }: Ending, isUsual: (line: string) => boolean): boolean {
-  const lines = lastWords.flat();
+  const lines = lastWords.flatMap((words) => words.filter((_, i) => !BEFORE_SOURCE.test(words[i - 1] ?? '')));
   return (
     code === 1 &&
     !lines.every(isUsual) &&

@@ -108,9 +108,6 @@ export class Drivers implements OperationGenerator<Operations> {
   }
 }
 
-/** How many executions in a row show that a driver command works again. */
-const STREAK = 3;
-
 /** The input of a check in the final phase. */
 export interface FinalCheck {
   /** The node that the check must use. */
@@ -139,26 +136,23 @@ export function finalCommands(
   /** The time at which the current check first ran. */
   let began: number | undefined;
   let isLast = false;
-  return new RecoveryProbes(
-    { steps, newKey: () => drivers.nextKey(), streak: STREAK, concurrency: 1 },
-    () => ({
-      next({ time }) {
-        now = time;
-        if (time < dueAt) return 'wait';
-        if (left[0] === undefined) return 'done';
-        const { f, via } = left[0];
-        dueAt = Infinity;
-        isLast = time - (began ??= time) >= PATIENCE_NS;
-        return { f, value: isLast || via ? { via, isLast: isLast || undefined } : undefined } as Next;
-      },
-      observe({ type, f }) {
-        if (type === 'invoke') return;
-        const isRepeated = !isLast && mayPassLater(f as string);
-        dueAt = isRepeated ? now + RETRY_NS : 0;
-        if (isRepeated) return;
-        left.shift();
-        began = undefined;
-      },
-    }),
-  );
+  return new RecoveryProbes({ steps, newKey: () => drivers.nextKey(), concurrency: 1 }, () => ({
+    next({ time }) {
+      now = time;
+      if (time < dueAt) return 'wait';
+      if (left[0] === undefined) return 'done';
+      const { f, via } = left[0];
+      dueAt = Infinity;
+      isLast = time - (began ??= time) >= PATIENCE_NS;
+      return { f, value: isLast || via ? { via, isLast: isLast || undefined } : undefined } as Next;
+    },
+    observe({ type, f }) {
+      if (type === 'invoke') return;
+      const isRepeated = !isLast && mayPassLater(f as string);
+      dueAt = isRepeated ? now + RETRY_NS : 0;
+      if (isRepeated) return;
+      left.shift();
+      began = undefined;
+    },
+  }));
 }

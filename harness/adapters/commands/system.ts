@@ -123,7 +123,7 @@ class Executions implements AsyncDisposable {
   #killed: string | undefined;
   /** How the latest execution of each command ended. */
   readonly #latest = new Map<string, Meaning['kind']>();
-  /** The `finally_` commands that have succeeded at some node. They may not expect to run again. */
+  /** The `finally_` commands that have succeeded at some node, or were cut off on the way. They may not expect to run again. */
   readonly #haveRun = new Set<string>();
   /** The nodes through which each driver command has succeeded. */
   readonly #nodesOf = new Map<string, Set<string>>();
@@ -168,7 +168,7 @@ class Executions implements AsyncDisposable {
       signal,
     );
     this.#latest.set(name, kind);
-    if (kind === 'ok' && roleOf(name) === 'finally') this.#haveRun.add(name);
+    if ((kind === 'ok' || kind === 'unreachable') && roleOf(name) === 'finally') this.#haveRun.add(name);
     if (kind === 'ok' && !isDriver(name)) return true;
     if (kind === 'ok') {
       const nodes = this.#nodesOf.get(name) ?? new Set();
@@ -180,15 +180,16 @@ class Executions implements AsyncDisposable {
     // If an `eventually_` command cannot reach a service until the end, that counts as a failed check, because the
     // purpose of these commands is to verify that the system is available again after the faults.
     const staysAway = kind === 'unreachable' && roleOf(name) === 'eventually' && isLast;
+    const place = via === undefined ? '' : `at ${via}, `;
     if (kind === 'failed' && this.#haveRun.has(name))
       return {
-        violated: `at ${via}, it ${what}, but its run at another node may have changed the data`,
+        violated: `${place}it ${what}, but an earlier run of it may have changed the data`,
         lastLines,
         isDoubtful: true,
       };
     if (!isDriver(name) && (kind === 'failed' || staysAway))
       return {
-        violated: via === undefined ? `it ${what}` : `at ${via}, it ${what}`,
+        violated: `${place}it ${what}`,
         lastLines,
         ...(isDoubtful && roleOf(name) !== 'eventually' && { isDoubtful }),
       };

@@ -63,6 +63,7 @@ function api() {
     if (behavior === 'half-forbidden' && isBack() && writes % 2 === 0) return [403, 'not allowed'];
     if (behavior === 'one-has-no-route' && name === 'api2') return [404, 'no such route'];
     if (behavior === 'sheds-load' && writes % 4 === 0) return [503, 'the shop is shedding load'];
+    if (behavior === 'one-is-locked' && name === 'api2') return [409, 'the table is locked'];
     if (behavior === 'no-route') return [404, 'no such route'];
     if (behavior === 'loses-sessions' && writes % 5 === 0) return [401, 'who are you?'];
     if (behavior === 'keys-in-memory')
@@ -83,6 +84,7 @@ function api() {
     const [status, row] = await ask('get', key);
     if (behavior === 'reads-stay-flaky' && isBack() && ++requests % 3 === 0)
       return [500, 'a stale connection'];
+    if (behavior === 'reads-hang' && isBack() && ++requests % 10 === 0) await new Promise(() => {});
     if (behavior === 'garbles' && isBack(1000)) return [200];
     const idleMs = performance.now() - lastWrite;
     if (behavior === 'hides-old-orders' && row.newer > 10) return [404, 'no such order'];
@@ -99,6 +101,7 @@ function api() {
     // The first call with a key places an order, and the second one pays for it.
     if (resource === 'rpc' && !seen.has(key)) return (seen.add(key), await ask('insert', key));
     if (resource === 'rpc') return ++requests % 5 === 0 ? [409, 'a conflict'] : await ask('charge', key);
+    if (resource === 'reservations') return [409, 'it is reserved already'];
     if (resource === 'count')
       return behavior === 'one-miscounts' && name === 'api2' ? [200, 0] : await ask('count');
     if (resource === 'payments')

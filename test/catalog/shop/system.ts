@@ -116,6 +116,24 @@ export default defineSystem({
         },
       },
     }),
+    application({
+      name: 'parallel',
+      actions: {
+        async order(context) {
+          const reserve = async () =>
+            assert.ok(context.random.below(4) > 0 || (await send('POST', 'reservations')(context)).ok);
+          await Promise.all([order(context), reserve()]);
+        },
+      },
+      invariants: {
+        'an order that failed does not exist': {
+          forEachKey: true,
+          within: '1s',
+          eventually: async (context) =>
+            context.calls().some(({ outcome }) => outcome !== 'fail') || (await find(context)).status === 404,
+        },
+      },
+    }),
     // The name of a workload has no meaning, even if it is the one that tests with scripts have.
     application({ name: 'commands', actions: { order }, invariants: charged }),
   ],

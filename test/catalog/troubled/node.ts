@@ -88,6 +88,11 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       if (trouble === 'node-stays-dead' && wasRestarted && id === 'n3') throw new NotApplied('unavailable');
       if (trouble === 'relapses' && wasRestarted && upMs() > 1500 && random.below(4) === 0)
         throw new Error('internal error');
+      if (trouble === 'fills-up' && f !== 'read' && upMs() > 3000)
+        throw new NotApplied('the quota is used up');
+      if (trouble === 'wedges' && f !== 'read' && upMs() > 5000) await new Promise(() => {});
+      if (trouble === 'backups' && f !== 'read' && upMs() % 4000 > 1000)
+        throw new NotApplied('a backup is running');
       if (trouble === 'never-writes' && f !== 'read') throw new NotApplied('the store is read-only');
       if (isUnlucky && f === 'read') throw new Error('checksum mismatch');
       const isIdle = wasRestarted && id === 'n3' && trouble?.endsWith('-gives-up');

@@ -341,11 +341,13 @@ class JobCheck {
       const due = this.#dueAfter(lifecycle, attempt, attempt.callTime);
       if (due) {
         const explanation = `${started(attempt)}, although ${due.why}.`;
-        this.#anomalies.push(anomalyOf('early job', id, [add, due.cause], attempt, explanation));
-        return;
+        (due.isDoubtful ? this.#doubts : this.#anomalies).push(
+          anomalyOf('early job', id, [add, due.cause], attempt, explanation),
+        );
+        if (!due.isDoubtful) return;
       }
       const waiting = cancel && this.#dueAfter(lifecycle, attempt, cancel.returnTime);
-      if (cancel && waiting) {
+      if (cancel && waiting && !waiting.isDoubtful) {
         const explanation = `${started(attempt)}, although it had been cancelled${atTime(cancel.returnTime)}. No worker could have taken it before then, because ${waiting.why}.`;
         this.#anomalies.push(
           anomalyOf('cancelled job ran', id, [add, waiting.cause, cancel], attempt, explanation),
@@ -357,13 +359,14 @@ class JobCheck {
 
   /**
    * Returns the reason why the given attempt to run a job was not yet allowed to start at `time`, such as the job's
-   * delay or a retry backoff. Returns `undefined` if it was allowed to start.
+   * delay or a retry backoff. Returns `undefined` if it was allowed to start. The reason is doubtful if a lease may have
+   * expired, although no fault gives a reason for that.
    */
   #dueAfter(
     lifecycle: JobLifecycle,
     attempt: Operation,
     time: number,
-  ): { cause: Operation; why: string } | undefined {
+  ): { cause: Operation; why: string; isDoubtful?: boolean } | undefined {
     const { add, delay = 0, attempts } = lifecycle;
     const { repeats, backoff } = this.#promises;
     const isBefore = (since: number, ms: number): boolean =>
@@ -381,14 +384,13 @@ class JobCheck {
 
     const failed = attempts.findLast((one) => one.output === 'failed' && one.return < attempt.call);
     if (failed === undefined || !isBefore(failed.returnTime, backoff)) return undefined;
-    if (
-      repeats === 'any' ||
-      this.#mayHaveExpired(lifecycle, time) ||
-      this.#faultsDuring(lifecycle, time).length > 0
-    )
-      return undefined;
+    if (repeats === 'any' || this.#faultsDuring(lifecycle, time).length > 0) return undefined;
     const wait = backoff > 0 ? `, and a retry waits for ${duration(backoff * NS_PER_MS)}` : '';
-    return { cause: failed, why: `its previous attempt failed${atTime(failed.returnTime)}${wait}` };
+    return {
+      cause: failed,
+      why: `its previous attempt failed${atTime(failed.returnTime)}${wait}`,
+      isDoubtful: this.#mayHaveExpired(lifecycle, time),
+    };
   }
 
   /**
@@ -500,7 +502,7 @@ class JobCheck {
 }
 
 const NO_ATTEMPT =
-  'no worker requested the URL of any job; look at the workers’ output, and check that they can connect to this machine';
+  'no worker requested the URL of any job; look at the workers’ output, and check that they can connect to this machine, which simulated programs cannot';
 
 /**
  * Returns the acknowledged jobs that have no successful attempt, except for jobs that may have been canceled or
