@@ -43,9 +43,7 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'a violation on real nodes'),
       expect(stdout.replaceAll(/\s+/g, ' '), stderr).toMatch(
         /kill:@db.* this test failed \d of \d times, and 0 of 5 times without/,
       );
-      expect(stdout).toMatch(
-        /runTest\(.*nemesis: '.*kill:@db.*', nemesisInterval: '1s', time: '\d+s'.*, seed }\)/,
-      );
+      expect(stdout).toMatch(/runTest\(.*nemesis: '.*kill:@db.*',\s+nemesisInterval: '1s',\s+time: '\d+s'/s);
       expect(readPlan(shrunk).shrunk).toMatchObject({ from: found.reproduce, isSimpler: true });
 
       const before = await inFolder('retest', shrunk, '--yes');

@@ -34,7 +34,7 @@ export interface TrialsRequest {
  * Returns the kinds of violation in a result, beginning with the one in its report. A kind is a check together with a
  * kind of anomaly, or a property together with the way in which it failed most often.
  */
-export function kindsOf({ verdict, checks, counterexample, properties = [] }: Result): readonly string[] {
+function kindsOf({ verdict, checks, counterexample, properties = [] }: Result): readonly string[] {
   if (verdict !== 'violation') return [];
   const kindOf = (checker: string, kind: string): string => {
     const [commonest] = properties.find(({ name }) => name === checker)?.failures ?? [];

@@ -11,7 +11,7 @@ const MISS_CHANCE = 0.01;
 const OVERHEAD_MS = 300_000;
 
 /** Returns how often a test must be repeated to show a violation that had this rate, by Laplace's estimate of its chance. */
-export const repetitionsFor = ({ runs, failures }: FailureRate): number =>
+const repetitionsFor = ({ runs, failures }: FailureRate): number =>
   Math.ceil(Math.log(MISS_CHANCE) / Math.log(1 - (failures + 1) / (runs + 2)));
 
 /** Returns the lines of a test file that repeats this test often enough for its measured failure rate. */
@@ -21,7 +21,7 @@ export function regressionTest({ system, options }: Test, rate: FailureRate): re
     const [value, { kind }]: [unknown, OptionRow] = [options[name], OPTIONS[name]];
     if (value === undefined || name === 'seed') return [];
     // A duration is the only number that has its own printed form, and a program must pass it in that form.
-    return [[name, typeof value === 'number' ? (kind.print?.(value)[0] ?? value) : value]];
+    return [[name, typeof value === 'number' ? (kind.print?.(value)[0] ?? value) : value] as const];
   });
   const source = (value: unknown): string =>
     inspect(value, {
@@ -36,7 +36,10 @@ export function regressionTest({ system, options }: Test, rate: FailureRate): re
     `import { runTest } from 'labrys/vitest';`,
     '',
     `test.for([${seeds.join(', ')}])('the violation does not return with seed %i', async (seed) => {`,
-    `  const run = await runTest(${source(system)}, ${source(Object.fromEntries(given)).replace(/,? ?}$/, given.length > 0 ? ', seed }' : ' seed }')});`,
+    `  const run = await runTest(${source(system)}, {`,
+    ...given.map(([name, value]) => `    ${name}: ${source(value)},`),
+    '    seed,',
+    '  });',
     `  expect(run).toPass();`,
     `}, ${(options.time ?? 0) + OVERHEAD_MS});`,
   ];

@@ -5,7 +5,7 @@
 import type { FailureRate } from '../../record/plan.ts';
 
 /** A test is reliable if it fails in at least `failures` of `runs` runs. */
-export const RELIABLE: FailureRate = { runs: 5, failures: 4 };
+const RELIABLE: FailureRate = { runs: 5, failures: 4 };
 
 /** Runs tests, and counts how often each of them has shown the violation. */
 export interface Trials<Test> {
