@@ -19,7 +19,7 @@ import {
 } from '../record/annotations.ts';
 import type { Plan } from '../record/plan.ts';
 import { disturbingFaults, recordedFaults } from '../record/recorded-faults.ts';
-import { PROPERTIES, type PropertyResult } from '../record/result.ts';
+import { PROPERTIES, type LeadUp, type PropertyResult } from '../record/result.ts';
 import type { Evaluation, Probe } from '../workload.ts';
 import type { Checked } from './checked.ts';
 import { operationsOf } from './counterexample.ts';
@@ -61,6 +61,7 @@ interface Failure {
   readonly node?: string | undefined;
   readonly seen: string;
   readonly lastLines?: readonly string[] | undefined;
+  readonly requests?: LeadUp['requests'];
 }
 
 /** The accumulated evaluations of one property. */
@@ -113,7 +114,12 @@ export function checkProperties(
     texts: [tallies[0]?.name ?? '', failure.seen || ''],
     lastLines: failure.lastLines,
   });
-  const shown = { anomaly, ...operationsOf(anomaly, history), property: tallies[0]?.name, story };
+  const shown = {
+    anomaly,
+    ...operationsOf(anomaly, history),
+    property: tallies[0]?.name,
+    story: { ...story, requests: failure.requests },
+  };
   return { checked: { verdict, shown }, ...common };
 }
 
@@ -218,12 +224,13 @@ class Evaluations {
       const {
         violated,
         lastLines,
+        requests,
         isDoubtful: wasCutOff,
       } = Object(output) as Partial<Exclude<Evaluation, true>>;
       // An exit code does not distinguish a violated rule from an unreachable service.
       const isDoubtful =
         tally.source === 'command' && (wasCutOff || isLoadBroken || this.#mayBeUnavailability(operation));
-      const failure = { time: returnTime, operation: id, key, seen: String(violated), lastLines };
+      const failure = { time: returnTime, operation: id, key, seen: String(violated), lastLines, requests };
       (isDoubtful ? tally.doubtful : tally.failures).push(failure);
       if (isDoubtful) return;
       tally.violations++;

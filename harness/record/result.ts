@@ -101,6 +101,8 @@ export const Story = record({
   omittedFaults: fromZero,
   /** The last lines of output from the command that failed. */
   lastLines: v.optional(list(string)),
+  /** The requests that an application's actions sent for the key, each with its node. */
+  requests: v.optional(list(record({ at: number, text: string }))),
 });
 // The events that led up to a violation. Its schema is still called `Story`, because the JSON Schema of `result.json`
 // defines it under that name.

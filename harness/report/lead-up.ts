@@ -56,6 +56,11 @@ export function leadUpLines({ counterexample }: Pick<Result, 'counterexample'>):
     ...story.faults.map((fault) => faultLine(fault, overlapNote(fault, story, anomaly.impossible))),
     ...story.otherFaults.map((fault) => faultLine(fault, laterNote(fault, story, anomaly.impossible))),
     ...lines,
+    ...(story.requests ?? []).map(({ at, text }): LeadUpLine => ({
+      at,
+      kind: 'operation',
+      text: `${formatName(text, MAX_VALUE)}.`,
+    })),
     ...(property === undefined
       ? []
       : [{ at: story.at, kind: 'violation', text: `“${formatName(property, 200)}” is violated.` } as const]),

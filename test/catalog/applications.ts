@@ -97,6 +97,13 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     says: /no such route/,
   },
   {
+    behavior: 'payments-get-lost',
+    workload: 'journey',
+    about: 'Every fourth payment gets 404, although it comes `after` its order.',
+    verdict: 'undecided',
+    says: /no such order/,
+  },
+  {
     behavior: 'no-route',
     workload: 'totals',
     about: 'Every order gets 404, and the action ignores the response.',

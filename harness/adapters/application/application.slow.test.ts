@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
+import { SHOP } from '../../../test/catalog/applications.ts';
 import { prepare } from '../../plan/prepare.ts';
 import type { TestOptions } from '../../plan/test-options.ts';
 import { recordedFaults } from '../../record/recorded-faults.ts';
@@ -100,4 +101,33 @@ test('a test of the default length goes on until each service has been killed an
     new Set(['kill api', 'kill payments', 'lost-reply api,payments']),
   );
   expect(result.verdict, result.sentence).toBe('pass');
+});
+
+test('an action that comes after another always finds its result, and the report shows each request with its node', async () => {
+  const journey = async (behavior: string) =>
+    await runTest(
+      await prepare(SHOP, {
+        runtime: 'sim',
+        workload: 'journey',
+        time: 3000,
+        rate: 30,
+        clients: 4,
+        seed: 1,
+        options: { behavior },
+      }),
+    );
+  const { result, history } = await journey('plain');
+  expect([result.verdict, result.metrics.failed], result.sentence).toEqual(['pass', 0]);
+  const calls = [...history].filter(({ input }) => input === undefined);
+  expect(calls.filter(({ f }) => f === 'pay').length).toBeGreaterThan(15);
+  // Each client counts its own orders in its session.
+  const counts = calls.flatMap(({ f, process, output }) =>
+    f === 'order' && process === 0 ? (output as { nth: number }).nth : [],
+  );
+  expect(counts.slice(0, 3)).toEqual([1, 2, 3]);
+
+  const broken = await journey('hides-old-orders');
+  expect(verdictBlock(broken.plan, broken.result, { colour: false, width: 110 })).toMatch(
+    /calls order.*POST http:\/\/(api\d)\/orders\/k\d+ goes to \1\./s,
+  );
 });

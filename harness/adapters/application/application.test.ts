@@ -123,6 +123,11 @@ test('an invariant sees all calls so far, and only the outcomes that were known 
 const order = async (): Promise<void> => {};
 
 test.for<[object, string]>([
+  [
+    { actions: { order }, invariants: { any: { always: order } }, after: { order: 'order' } },
+    'to come after itself',
+  ],
+  [{ actions: { order }, invariants: { any: { always: order } }, after: { order: 'visit' } }, 'names visit'],
   [{ actions: {}, invariants: { x: { always: order } } }, 'at least one function in `actions`'],
   [{ actions: { order }, invariants: {} }, 'at least one entry in `invariants`'],
   [{ actions: { order }, invariants: { x: order } }, 'needs either a function `always` or'],

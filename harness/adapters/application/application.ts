@@ -48,6 +48,7 @@ export function application(definition: Application): ClientBinding {
         invariants,
         options['callsPerKey'] as number,
         definition.idempotent,
+        definition.after,
       ),
     final: (_, __, main) =>
       finalOperations(invariants, main instanceof Traffic ? main : new Traffic([], [], 1)),

@@ -14,18 +14,28 @@ import { ROUTINE_STATUSES } from '../../support/error-kinds.ts';
 import { isMistake } from '../../support/inspect-error.ts';
 import { deadline } from '../../time.ts';
 import type { Evaluation, Probe } from '../../workload.ts';
-import type { ActionCall, ActionContext, Application, InvariantContext } from './types.ts';
-import type { NamedInvariant } from './definition.ts';
+import type { ActionCall, ActionContext, Application, InvariantContext, SentRequest } from './types.ts';
+import { prerequisitesOf, type NamedInvariant } from './definition.ts';
 import { Exchanges, isRefusal, StatusError } from './exchanges.ts';
 import { EVERY_REPLICA } from './generators.ts';
 import { quote, Routes, servicesFor } from './services.ts';
 
 const SETUP_MS = 120_000;
+const MAX_SHOWN_REQUESTS = 12;
 
-/** The node of a client, and the names of all nodes that serve clients. */
+/** A request with the time at which it was sent, in seconds since the start of the run. */
+type TimedRequest = SentRequest & { readonly at: number };
+
+const resultsOf = (calls: readonly ActionCall[]): ActionContext['earlier'] =>
+  Object.fromEntries(
+    calls.flatMap(({ action, outcome, result }) => (outcome === 'ok' ? [[action, result]] : [])),
+  );
+
+/** The node of a client, the names of all nodes that serve clients, and the client's session. */
 interface Place {
   readonly own: string;
   readonly all: readonly string[];
+  readonly session: ActionContext['session'];
 }
 
 /** Runs the application's `setup` function, and returns the application's clients for one run. */
@@ -40,18 +50,24 @@ export async function startApplication(
   const log = new CallLog();
   const replicasOf = new Map(Object.keys(definition.actions).map((name) => [name, new Replicas()]));
 
-  const perform = async (action: string, { own, all }: Place, call: Call): Promise<unknown> => {
+  const perform = async (action: string, { own, all, session }: Place, call: Call): Promise<unknown> => {
     const { key, signal } = call;
     const probe = call.value as Probe | undefined;
-    const end = log.begin(action, key);
+    const earlier = resultsOf(log.viewFromNow(key)());
+    const requests: TimedRequest[] = [];
+    const end = log.begin(action, key, requests);
     const isIdempotent = definition.idempotent?.includes(action) === true;
     const stream = isIdempotent ? `${action} ${key}` : `${action} ${key} ${log.size}`;
     // The two copies of an idempotent call share their random numbers, but each chooses its own replicas.
     const routes = new Routes(random.fork(`routes ${log.size}`), probe?.via);
     const exchanges = new Exchanges();
+    exchanges.onRequest = (request) => requests.push({ ...request, at: time.now() / 1e9 });
+    const prerequisites = prerequisitesOf(action, definition.after);
     const context: ActionContext = {
       ...servicesFor(services, { random: random.fork(stream), signal }, routes, exchanges),
       key: String(key),
+      session,
+      earlier,
       get node() {
         return routes.choose(all, own);
       },
@@ -59,8 +75,14 @@ export async function startApplication(
     const replicas = replicasOf.get(action) as Replicas;
     try {
       const isNormal = (status: number): boolean =>
-        (isRoutine(status) || (definition.callsPerKey ?? 1) > 1 || log.viewFromNow(key)().length > 1) &&
+        (isRoutine(status) ||
+          (definition.callsPerKey ?? 1) > 1 ||
+          log
+            .viewFromNow(key)()
+            .filter((one) => !prerequisites.includes(one.action)).length > 1) &&
         !replicas.refusesEverything(routes.chosen);
+      const missing = prerequisites.find((name) => !Object.hasOwn(earlier, name));
+      if (missing !== undefined) throw new NotApplied(`${missing} has not succeeded on this key`);
       const result = await resultOfAction(() => definition.actions[action]?.(context), exchanges, isNormal);
       end('ok', result);
       if (probe) return { replicas: replicas.working, result };
@@ -78,7 +100,7 @@ export async function startApplication(
   };
   const evaluate = async (
     invariant: NamedInvariant,
-    { own, all }: Place,
+    { own, all, session }: Place,
     call: Call,
   ): Promise<Evaluation> => {
     const { key, signal } = call;
@@ -92,6 +114,10 @@ export async function startApplication(
           return routes.choose(all, own);
         },
         calls,
+        session,
+        get earlier() {
+          return key === undefined ? {} : resultsOf(calls());
+        },
         get acknowledged() {
           return calls().some(({ outcome }) => outcome === 'ok');
         },
@@ -112,6 +138,20 @@ export async function startApplication(
     for (const result of results) if (result.status === 'rejected') throw result.reason as Error;
     return true;
   };
+  /** Adds the requests on a key to a failed evaluation, so that the report can show them. */
+  const withRequests = (found: Evaluation, key: Key | undefined): Evaluation => {
+    if (found === true || key === undefined) return found;
+    const requests = log
+      .viewFromNow(key)()
+      .flatMap((one) => one.requests as readonly TimedRequest[]);
+    return {
+      ...found,
+      requests: requests.slice(0, MAX_SHOWN_REQUESTS).map(({ at, method, url, body, node }) => ({
+        at,
+        text: `${[method, url, quote(body ?? '')].join(' ').trimEnd()}${node === undefined ? '' : ` goes to ${node}`}`,
+      })),
+    };
+  };
   return {
     properties: invariants.map(({ name, kind, source, forEachKey, withinMs }) => ({
       name,
@@ -121,10 +161,13 @@ export async function startApplication(
       withinMs,
     })),
     async open({ node, nodes }) {
-      const place = { own: node.name, all: nodes.map(({ name }) => name) };
+      const place = { own: node.name, all: nodes.map(({ name }) => name), session: {} };
       return Object.fromEntries([
         ...Object.keys(definition.actions).map((name) => [name, (call: Call) => perform(name, place, call)]),
-        ...invariants.map((one) => [one.name, (call: Call) => evaluate(one, place, call)]),
+        ...invariants.map((one) => [
+          one.name,
+          async (call: Call) => withRequests(await evaluate(one, place, call), call.key),
+        ]),
       ]) as Awaited<ReturnType<StartedWorkload['open']>>;
     },
   };
@@ -355,15 +398,19 @@ export class CallLog {
     return this.#all.length;
   }
 
-  /** Records the start of a call, and returns a function that records its outcome. */
-  begin(action: string, key: Key): (outcome: 'ok' | 'fail', result?: unknown) => void {
-    const logged: LoggedCall = { unknown: { action, key, outcome: 'unknown' } };
+  /** Records the start of a call, and returns a function that records its outcome. The caller adds to `requests` as the call goes on. */
+  begin(
+    action: string,
+    key: Key,
+    requests: readonly SentRequest[] = [],
+  ): (outcome: 'ok' | 'fail', result?: unknown) => void {
+    const logged: LoggedCall = { unknown: { action, key, outcome: 'unknown', requests } };
     this.#all.push(logged);
     const ofKey = this.#byKey.get(key) ?? [];
     ofKey.push(logged);
     this.#byKey.set(key, ofKey);
     return (outcome, result) => {
-      logged.ended = { call: { action, key, outcome, result }, position: this.#ended++ };
+      logged.ended = { call: { action, key, outcome, result, requests }, position: this.#ended++ };
     };
   }
 

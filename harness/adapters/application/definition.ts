@@ -15,6 +15,15 @@ function refuse(problem: string): never {
   throw new UsageError(`application(…): ${problem}`, { hint: `See ${docs('how-to/an-application.md')}.` });
 }
 
+/** Returns the actions that must have succeeded on a key before this one is called, the last of them first. */
+export function prerequisitesOf(action: string, after: Application['after'] = {}): readonly string[] {
+  const firstOf = new Map(Object.entries(after));
+  const found: string[] = [];
+  for (let one = firstOf.get(action); one !== undefined && !found.includes(one); one = firstOf.get(one))
+    found.push(one);
+  return found;
+}
+
 /**
  * Returns an application's invariants in a normalized form. Throws a {@link UsageError} if the definition is malformed,
  * because not every user runs the type checker.
@@ -23,6 +32,7 @@ export function invariantsOf({
   actions = {},
   invariants = {},
   idempotent = [],
+  after = {},
 }: Partial<Application>): readonly NamedInvariant[] {
   const [actionNames, names] = [Object.keys(actions), Object.keys(invariants)];
   if (actionNames.length === 0) refuse('it needs at least one function in `actions`');
@@ -35,6 +45,11 @@ export function invariantsOf({
   }
   for (const name of idempotent)
     if (!actionNames.includes(name)) refuse(`\`idempotent\` names ${name}, which is not an action`);
+  for (const name of Object.entries(after).flat())
+    if (!actionNames.includes(name)) refuse(`\`after\` names ${name}, which is not an action`);
+  for (const name of Object.keys(after))
+    if (prerequisitesOf(name, after).includes(name))
+      refuse(`\`after\` requires ${name} to come after itself`);
   return Object.entries(invariants).map(([name, invariant]): NamedInvariant => {
     const { always, eventually, within, forEachKey, ...others } = { ...invariant } as Record<string, unknown>;
     const subject = `the invariant “${name}”`;

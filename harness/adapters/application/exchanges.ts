@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { subscribe } from 'node:diagnostics_channel';
 import { ExpectedError } from '../../errors.ts';
+import type { SentRequest } from './types.ts';
 
 /**
  * The number of responses that an error message quotes. An invariant often compares the responses of two services, and
@@ -50,6 +51,8 @@ export class StatusError extends ExpectedError {
 export class Exchanges {
   /** The last few responses, each with its request, as in `GET payments/charges/k17 returned 200 {"count":2}`. */
   lastAnswers: readonly string[] = [];
+  /** Called for each request that is sent through the `fetch` of `Services`. */
+  onRequest: ((request: SentRequest) => void) | undefined;
   /** The status of the last response. */
   lastStatus: number | undefined;
   /** False as long as it is certain that the call has not changed anything. */

@@ -49,6 +49,8 @@ export class Traffic implements OperationGenerator<Operations> {
    * retried only once.
    */
   readonly #retried = new Set<string>();
+  /** For each action that comes after another one, that other action and the keys that are ready for it. */
+  readonly #followers: ReadonlyMap<string, { readonly first: string; readonly keys: Key[] }>;
   #calls = 0;
 
   constructor(
@@ -56,7 +58,9 @@ export class Traffic implements OperationGenerator<Operations> {
     invariants: readonly Property[],
     callsPerKey: number,
     idempotent: readonly string[] = [],
+    after: Readonly<Record<string, string>> = {},
   ) {
+    this.#followers = new Map(Object.entries(after).map(([name, first]) => [name, { first, keys: [] }]));
     this.#idempotent = idempotent;
     this.#actions = actions;
     this.#always = invariants.filter(({ kind }) => kind === 'always');
@@ -72,8 +76,9 @@ export class Traffic implements OperationGenerator<Operations> {
       const key = keys[random.below(keys.length)];
       if (key !== undefined) return { f: name, key } as Next;
     }
-    const f = random.pick(this.#actions);
-    const call = { f, key: `k${Math.floor(this.#calls++ / this.#callsPerKey)}` } as Next;
+    const f = random.pick(this.#actions.filter((name) => this.#followers.get(name)?.keys.length !== 0));
+    const key = this.#followers.get(f)?.keys.shift() ?? `k${Math.floor(this.#calls++ / this.#callsPerKey)}`;
+    const call = { f, key } as Next;
     if (this.#idempotent.includes(f) && random.fraction() < DUPLICATE_SHARE) this.#repeats.push(call);
     return call;
   }
@@ -109,6 +114,8 @@ export class Traffic implements OperationGenerator<Operations> {
     const steps = [...new Set([...succeeded, ...possible.filter((other) => other !== f), f])];
     if (steps.length <= (this.steps.get(f)?.length ?? Infinity)) this.steps.set(f, steps);
     succeeded.add(f);
+    for (const { first, keys } of this.#followers.values())
+      if (first === f) keys.push(...Array.from({ length: this.#callsPerKey }, () => key));
   }
 }
 

@@ -14,6 +14,10 @@ export const quote = (text: string): string => {
   return line.length > MAX_QUOTE ? `${line.slice(0, MAX_QUOTE)}…` : line;
 };
 
+/** Returns the body of a request, or undefined if it is binary or a stream. */
+const textOf = (body: RequestInit['body']): string | undefined =>
+  typeof body === 'string' || body instanceof URLSearchParams ? String(body) : body ? undefined : '';
+
 /** The HTTP status codes whose responses must not have a body. */
 const WITHOUT_BODY: ReadonlySet<number> = new Set([204, 205, 304]);
 const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
@@ -65,8 +69,7 @@ export function servicesFor(
     const chosen = routes.choose(found);
     return all.find((one) => one.name === chosen) as Service;
   };
-  const address: Services['address'] = (name, port) => {
-    const service = find(name);
+  const addressOf = (service: Service, name: string, port?: number | string): string => {
     const chosen = port ?? service.ports[0];
     if (chosen === undefined)
       throw new RangeError(
@@ -85,8 +88,10 @@ export function servicesFor(
     // Parse the port from the original string, because `URL` drops a port that is the default for its scheme.
     const [, port] = /^\w+:\/\/[^/?#]*:(\d+)(?:[/?#]|$)/.exec(String(given)) ?? [];
     const isAddress = /^[\d.]+$|^\[/.test(url.hostname);
-    if (!isAddress) url.host = address(url.hostname, port);
+    const node = isAddress ? undefined : find(url.hostname);
+    if (node) url.host = addressOf(node, url.hostname, port);
     const { method = 'GET', redirect = 'follow' } = init;
+    exchanges.onRequest?.({ method, url: String(given), body: textOf(init.body), node: node?.name });
     const response = await fetch(url, { ...init, redirect: redirect === 'follow' ? 'manual' : redirect });
     const { status, headers } = response;
     const location = redirect === 'follow' && REDIRECTS.has(status) ? headers.get('location') : null;
@@ -107,11 +112,10 @@ export function servicesFor(
   };
   const send = async (given: string | URL, init: RequestInit = {}): Promise<Response> => {
     const { host, pathname, search } = new URL(given);
-    const sent = init.body ?? '';
     const request = {
       method: init.method ?? 'GET',
       target: `${host}${pathname}${search}`,
-      body: typeof sent === 'string' || sent instanceof URLSearchParams ? String(sent) : undefined,
+      body: textOf(init.body),
     };
     const stop = init.signal ? AbortSignal.any([signal, init.signal]) : signal;
     let response, body, mayBeDone;
@@ -160,7 +164,7 @@ export function servicesFor(
     address(name, port) {
       // Labrys cannot see what the user's own driver does with the address.
       exchanges.mayHaveWritten = exchanges.mayBeCutOff = true;
-      return address(name, port);
+      return addressOf(find(name), name, port);
     },
     signal,
     random,

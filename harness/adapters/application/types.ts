@@ -36,6 +36,28 @@ export interface ActionContext extends Services {
    * The name of the node that this client is assigned to. Clients are spread evenly over the nodes that serve clients.
    */
   readonly node: string;
+  /**
+   * An object in which this client can keep a login or other state from one call to the next. After a call with an
+   * unknown outcome, the client is replaced, and its successor begins with an empty object.
+   */
+  // oxlint-disable-next-line typescript/no-explicit-any
+  readonly session: Record<string, any>;
+  /**
+   * The result of each action that had succeeded on this key when the call began, by the name of the action. See
+   * {@link Application.after}.
+   */
+  // oxlint-disable-next-line typescript/no-explicit-any
+  readonly earlier: Readonly<Record<string, any>>;
+}
+
+/** A request that an action has sent with {@link Services.fetch}. */
+export interface SentRequest {
+  readonly method: string;
+  readonly url: string;
+  /** The body, unless it was binary or a stream. */
+  readonly body: string | undefined;
+  /** The name of the node or replica that the request was sent to, unless the URL had an address. */
+  readonly node: string | undefined;
 }
 
 /** A record of one call of an action, which invariants can inspect. */
@@ -51,6 +73,8 @@ export interface ActionCall {
   /** The action's return value, if the outcome is `ok`. */
   // oxlint-disable-next-line typescript/no-explicit-any
   readonly result?: any;
+  /** The requests that the call has sent so far, whether or not they were answered. */
+  readonly requests: readonly SentRequest[];
 }
 
 export interface InvariantContext extends ActionContext {
@@ -123,4 +147,9 @@ export interface Application {
    * response. Both calls use the same key and the same random numbers, but they may go to different replicas.
    */
   readonly idempotent?: readonly string[];
+  /**
+   * Maps an action to the action that must come first, as in `{ close: 'open' }`. Such an action does not get a new key,
+   * but one on which the other action has succeeded, and finds that action's result in {@link ActionContext.earlier}.
+   */
+  readonly after?: Readonly<Record<string, string>>;
 }

@@ -104,6 +104,8 @@ function api() {
     if (resource === 'reservations') return [409, 'it is reserved already'];
     if (resource === 'count')
       return behavior === 'one-miscounts' && name === 'api2' ? [200, 0] : await ask('count');
+    if (resource === 'payments' && behavior === 'payments-get-lost' && ++requests % 4 === 0)
+      return [404, 'no such order'];
     if (resource === 'payments')
       return behavior === 'payments-stay-down' && isBack() ? [502, 'no provider'] : await ask('get', key);
     if (method === 'DELETE') return await ask('delete', key).then(() => [200, 'deleted']);

@@ -134,6 +134,34 @@ export default defineSystem({
         },
       },
     }),
+    application({
+      name: 'journey',
+      actions: {
+        async order(context) {
+          context.session['orders'] = (context.session['orders'] ?? 0) + 1;
+          return {
+            path: `orders/${context.key}`,
+            nth: context.session['orders'],
+            ...(await rowOf(order(context))),
+          };
+        },
+        pay: ({ node, fetch, earlier }) =>
+          fetch(`http://${node}/${earlier['order'].path.replace('orders', 'payments')}`, {
+            method: 'POST',
+            body: 'card',
+          }),
+      },
+      after: { pay: 'order' },
+      invariants: {
+        'a confirmed order keeps its number': {
+          forEachKey: true,
+          async always(context) {
+            const { order: placed } = context.earlier;
+            if (placed) assert.equal((await rowOf(find(context))).number, placed.number);
+          },
+        },
+      },
+    }),
     // The name of a workload has no meaning, even if it is the one that tests with scripts have.
     application({ name: 'commands', actions: { order }, invariants: charged }),
   ],
