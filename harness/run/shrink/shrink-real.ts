@@ -33,7 +33,7 @@ export async function shrinkOnRealNodes(
   }
   await completeRuns(simplest, trials);
   const control = withoutFaults(simplest);
-  if (simplest.nemesis !== undefined) await completeRuns(control, trials);
+  if (hasFaults(simplest)) await completeRuns(control, trials);
   if (isReliable(trials.rateOf(control))) simplest = control;
   const { runs, failures } = trials.rateOf(simplest);
   const without = trials.rateOf(control);
@@ -42,11 +42,13 @@ export async function shrinkOnRealNodes(
     isSimpler: labelOf(simplest) !== labelOf(test.options),
     runs,
     failures,
-    ...(simplest.nemesis !== undefined && {
+    ...(hasFaults(simplest) && {
       withoutFaults: { runs: without.runs, failures: without.failures },
     }),
   });
 }
+
+const hasFaults = ({ nemesis = 'none' }: TestOptions): boolean => nemesis !== 'none';
 
 /** Returns the options in which the tests of a search differ, as they appear on the command line. */
 function labelOf({ nemesis = 'none', nemesisInterval, time, nodes, onlyFaults }: TestOptions): string {
@@ -54,6 +56,9 @@ function labelOf({ nemesis = 'none', nemesisInterval, time, nodes, onlyFaults }:
     .slice(1)
     .join(' ');
 }
+
+/** If this many tests in a row cannot run, the others would probably fail in the same way. */
+const MOST_UNSTARTED = 3;
 
 interface Tally extends FailureRate {
   readonly started: number;
@@ -63,6 +68,7 @@ interface Tally extends FailureRate {
 class CountedTrials implements Trials<TestOptions> {
   /** The number of runs that have ended. */
   count = 0;
+  #unstartedInRow = 0;
   readonly #recorded: RecordedTrials;
   readonly #print: Print;
   readonly #tallies = new Map<string, Tally>();
@@ -83,7 +89,7 @@ class CountedTrials implements Trials<TestOptions> {
   run(tests: readonly TestOptions[], isEnough: () => boolean): Promise<void> {
     const waiting = [...tests];
     return this.#recorded.run(() => {
-      const test = isEnough() ? undefined : waiting.shift();
+      const test = isEnough() || this.#unstartedInRow >= MOST_UNSTARTED ? undefined : waiting.shift();
       if (test === undefined) return undefined;
       const label = labelOf(test);
       const { started } = this.rateOf(test);
@@ -92,7 +98,8 @@ class CountedTrials implements Trials<TestOptions> {
         options: repetitionOf(test, started),
         onEnd: (trial) => {
           this.#print(`${++this.count}: ${label}: ${describeTrial(trial)}`);
-          if (trial.result.verdict === 'could-not-run') return;
+          this.#unstartedInRow = trial.result.verdict === 'could-not-run' ? this.#unstartedInRow + 1 : 0;
+          if (this.#unstartedInRow > 0) return;
           const before = this.rateOf(test);
           const failure = trial.isSame && { failures: before.failures + 1, failed: before.failed ?? trial };
           this.#tallies.set(label, { ...before, runs: before.runs + 1, ...failure });
