@@ -54,6 +54,7 @@ test.for<[string[], () => unknown, string]>([
   [['POST a 201', 'GET a 0'], fails, 'Error'],
   [['POST a 429'], fails, 'NotApplied'],
   [['POST a 409'], fails, 'NotApplied'],
+  [['PUT a 412'], fails, 'NotApplied'],
 ])('an action that has received %j ends as expected: %#', async ([responses, action, expected]) => {
   const outcome = await resultOfAction(action, after(...responses), (status) =>
     ROUTINE_STATUSES.includes(status),
@@ -62,6 +63,13 @@ test.for<[string[], () => unknown, string]>([
     ({ name }: Error) => name,
   );
   expect(outcome).toBe(expected);
+});
+
+test('a write whose body is unknown is not taken for the retry of another one', async () => {
+  const exchanges = new Exchanges();
+  for (const status of [429, 200])
+    exchanges.answered({ method: 'POST', target: 'graphql' }, status, `${status}`);
+  await expect(resultOfAction(returns, exchanges, () => true)).rejects.toHaveProperty('name', 'RoutineError');
 });
 
 test('an invariant has a result only if each of its requests was answered in the end', async () => {

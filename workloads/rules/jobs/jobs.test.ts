@@ -156,6 +156,12 @@ test('a job may start after its cancel only if a worker may have taken it before
   expect(await outcomeOf(steps, { backoff: 1000 }, fault(3010, 3020, ['w2']))).toBe('valid');
 });
 
+test('a retry without its backoff prevents a pass even if the job is older than the lease', async () => {
+  const steps = [j0, attempt(6000, 6010, 'j0', 'w1', 'failed'), attempt(6100, 6110, 'j0')];
+  expect(await outcomeOf(steps, { backoff: 1000, lease: 1000 })).toBe('unknown');
+  expect(await outcomeOf(steps, { backoff: 0, lease: 1000 })).toBe('valid');
+});
+
 test('a cancelled job that starts long after its worker has completed a newer job prevents a pass', async () => {
   const steps = (start: number, worker: string) => [
     j0,
