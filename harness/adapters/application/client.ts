@@ -398,7 +398,10 @@ export class CallLog {
     return this.#all.length;
   }
 
-  /** Records the start of a call, and returns a function that records its outcome. The caller adds to `requests` as the call goes on. */
+  /**
+   * Records the start of a call, and returns a function that records its outcome. The caller adds to `requests` as the
+   * call goes on.
+   */
   begin(
     action: string,
     key: Key,
