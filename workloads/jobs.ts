@@ -402,8 +402,8 @@ const shortestTestMs = ({ lease, repeats }: JobsOptions): number =>
 /**
  * Generates the final phase, which waits until all jobs have succeeded, and long enough to notice if a canceled job
  * runs anyway. Meanwhile, it adds a small extra job (a probe) twice a second. The first probe must run like any other
- * job, and so must a probe that a later one has overtaken. The later probes show how long the queue kept accepting jobs. The phase then goes on for up to `within`
- * until every worker that ran a job has also run a probe.
+ * job, and so must a probe that a later one has overtaken. The later probes show how long the queue kept accepting
+ * jobs. The phase then goes on for up to `within` until every worker that ran a job has also run a probe.
  */
 class Drain implements OperationGenerator<JobsOps> {
   readonly #options: JobsOptions;

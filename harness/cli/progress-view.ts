@@ -68,7 +68,7 @@ function watchWaits(leastMs: number, show: (line: string | undefined) => void): 
  */
 export function lineView(silentMs = 0.7 * lineSeconds * 1000): ProgressView {
   let next = 0;
-  // The silence began before this process did, if it has replaced another one that loaded too quickly to say anything.
+  // This process may have replaced one that was silent for up to `briefWaitMs`. See `restartInNamespaces`.
   let printedAt = -briefWaitMs;
   const printNow = (line: string): void => {
     printedAt = performance.now();

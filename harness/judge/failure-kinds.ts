@@ -20,8 +20,8 @@ const isStatus = (number: number): boolean => number >= 200 && number < 600;
 
 /**
  * Returns a string that is the same for failures that differ only in their keys, replicas and numbers. If one number was
- * expected and another was found, the string keeps which of them is larger. It keeps both if they look like an HTTP
- * status that was expected and an error status.
+ * expected and another was found, the string keeps which of them is larger. If a successful HTTP status was
+ * expected and an error status was found, it keeps the error status.
  */
 export function kindOfFailure(seen: string): string {
   const problem = problemOf(seen).replace(/^at \S+, /, '');

@@ -123,7 +123,10 @@ class Executions implements AsyncDisposable {
   #killed: string | undefined;
   /** How the latest execution of each command ended. */
   readonly #latest = new Map<string, Meaning['kind']>();
-  /** The `finally_` commands that have succeeded at some node, or were cut off on the way. They may not expect to run again. */
+  /**
+   * The `finally_` commands that have succeeded, or have stopped because they could not reach a service. They may have
+   * changed the data, and may not expect to run again.
+   */
   readonly #haveRun = new Set<string>();
   /** The nodes through which each driver command has succeeded. */
   readonly #nodesOf = new Map<string, Set<string>>();
