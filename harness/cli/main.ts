@@ -1,8 +1,12 @@
-import { isHandledByRun } from '../run/unhandled-errors.ts';
-import { findLaunchers } from '../support/launchers.ts';
-import { redirectConsole } from '../support/output.ts';
-import { reportError } from './failure.ts';
-import { run } from './program.ts';
+import { beginLoading } from './loading.ts';
+
+const argv = process.argv.slice(2);
+if (['test', 'demo', 'errors'].includes(argv[0] ?? '') && !argv.includes('--quiet')) beginLoading();
+const { isHandledByRun } = await import('../run/unhandled-errors.ts');
+const { findLaunchers } = await import('../support/launchers.ts');
+const { redirectConsole } = await import('../support/output.ts');
+const { reportError } = await import('./failure.ts');
+const { run } = await import('./program.ts');
 
 /** How long to wait for pending output to be written before exiting. */
 const lingerMs = 1_000;
@@ -17,7 +21,6 @@ for (const stream of [process.stdout, process.stderr])
   stream.on('error', (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error;
   });
-const argv = process.argv.slice(2);
 // Handle uncaught exceptions here, because Node would exit with code 1, which means a violation.
 process.on('uncaughtException', (error) => {
   if (!isHandledByRun(error)) process.exit(reportError(error, { json: argv.includes('--json') }));

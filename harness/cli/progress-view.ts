@@ -7,6 +7,7 @@ import { enterNamespace, insideNamespace } from '../provision/local/enter-namesp
 import { printError } from '../support/output.ts';
 import { currentWait } from '../support/waiting.ts';
 import type { Observer, Progress } from '../run/run-test.ts';
+import { breakSilence, briefWaitMs, endLoading, silence } from './loading.ts';
 
 /**
  * Shows the progress of a run on stderr. On a terminal it shows a live view, and otherwise it prints a line every ten
@@ -45,8 +46,6 @@ const describeWait = (what: string, ms: number): string =>
 const print = (line: string): void => printError(`${line}\n`);
 
 const lineSeconds = 10;
-/** How long a wait must last before it is worth showing. */
-const briefWaitMs = 2000;
 
 /**
  * Calls `show` twice a second, until the result is disposed. If Labrys has been waiting for at least `leastMs`
@@ -68,14 +67,19 @@ function watchWaits(leastMs: number, show: (line: string | undefined) => void): 
  */
 export function lineView(silentMs = 0.7 * lineSeconds * 1000): ProgressView {
   let next = 0;
-  // This process may have replaced one that was silent for up to `briefWaitMs`. See `restartInNamespaces`.
-  let printedAt = -briefWaitMs;
+  // Once the command has something to say, it has loaded.
+  const clear = (): void => {
+    endLoading();
+    breakSilence();
+  };
   const printNow = (line: string): void => {
-    printedAt = performance.now();
+    clear();
     print(line);
   };
   const waits = watchWaits(0, (line) => {
-    if (line !== undefined && performance.now() - printedAt >= silentMs) printNow(line);
+    if (line === undefined || silence() < silentMs) return;
+    breakSilence();
+    print(line);
   });
   return {
     print: printNow,
@@ -86,9 +90,11 @@ export function lineView(silentMs = 0.7 * lineSeconds * 1000): ProgressView {
       next = now.seconds + lineSeconds;
       printNow(progressLine(now));
     },
-    // The caller is about to print something.
-    clear: () => void (printedAt = performance.now()),
-    [Symbol.asyncDispose]: async () => waits[Symbol.dispose](),
+    clear,
+    [Symbol.asyncDispose]: async () => {
+      endLoading();
+      waits[Symbol.dispose]();
+    },
   };
 }
 
@@ -98,6 +104,8 @@ export function lineView(silentMs = 0.7 * lineSeconds * 1000): ProgressView {
  * The view is therefore removed before any other output is written, and restored afterward.
  */
 function terminalView(): ProgressView {
+  // Lines from another thread would damage the live view.
+  endLoading();
   const terminal = Object.create(process.stderr, {
     write: { value: process.stderr.write.bind(process.stderr) },
   }) as typeof process.stderr;
