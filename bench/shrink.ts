@@ -4,13 +4,15 @@
  *     npm run bench -- shrink [NAME…] [--against FOLDER] [--budget DURATION]
  *
  * For each of ten violations, it records a failing run, shrinks it, and repeats the result five times. With `--against`,
- * the checkout in that folder then does the same. It needs Docker, and Debian's etcd, NATS and Redis.
+ * the checkout in that folder then does the same, but its budget is at most seven times the time that this one took.
+ * It needs Docker, and Debian's etcd, NATS and Redis.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { parseDuration } from '../harness/plan/parse.ts';
 import type { Plan } from '../harness/record/plan.ts';
 import type { Result } from '../harness/record/result.ts';
 import { argumentsOf } from '../harness/support/shell-words.ts';
@@ -30,13 +32,14 @@ const VIOLATIONS: Readonly<Record<string, string>> = {
 };
 const SEEDS = 3;
 const FRESH_RUNS = 5;
+const MOST_RATIO = 7;
 
 const { values, positionals } = parseArgs({
   options: { against: { type: 'string' }, budget: { type: 'string', default: '30m' } },
   allowPositionals: true,
 });
 
-function measure(checkout: string, test: string): string {
+function measure(checkout: string, test: string, budgetSeconds: number): { seconds: number; text: string } {
   using results = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
   const labrys = (...words: readonly string[]): Result => {
     const argv = ['harness/cli/bin.js', ...words, '--json', '--results', results.path];
@@ -58,25 +61,31 @@ function measure(checkout: string, test: string): string {
   let found: Result | undefined;
   for (let seed = 1; seed <= SEEDS && found?.verdict !== 'violation'; seed++)
     found = labrys('test', ...test.split(' '), '--seed', String(seed));
-  if (found?.verdict !== 'violation') return `${SEEDS} seeds found no violation`;
+  if (found?.verdict !== 'violation') return { seconds: 0, text: `${SEEDS} seeds found no violation` };
 
   const began = performance.now();
-  const shrunk = labrys('shrink', join(results.path, found.run), '--budget', values.budget);
-  const took = `${Math.round((performance.now() - began) / 1000)} s`;
+  const shrunk = labrys('shrink', join(results.path, found.run), '--budget', `${budgetSeconds}s`);
+  const seconds = Math.round((performance.now() - began) / 1000);
+  const took = `${seconds} s of ${budgetSeconds} s`;
   if (shrunk.verdict !== 'violation' || shrunk.run === found.run)
-    return `no smaller failing run after ${took}`;
+    return { seconds, text: `no smaller failing run after ${took}` };
+  const reduction = `${describe(found)} → ${describe(shrunk)}, in ${took}`;
+  if (seconds >= budgetSeconds) return { seconds, text: `${reduction}, unfinished` };
 
   const checker = found.counterexample?.checker;
   const failures = Array.from({ length: FRESH_RUNS }, () =>
     labrys(...argumentsOf(shrunk.reproduce).slice(2)),
   ).filter(({ verdict, counterexample }) => verdict === 'violation' && counterexample?.checker === checker);
-  return `${describe(found)} → ${describe(shrunk)}, in ${took}; failed in ${failures.length} of ${FRESH_RUNS} fresh runs`;
+  return { seconds, text: `${reduction}; failed in ${failures.length} of ${FRESH_RUNS} fresh runs` };
 }
 
 for (const name of positionals.length > 0 ? positionals : Object.keys(VIOLATIONS)) {
   const test = VIOLATIONS[name];
   if (test === undefined) throw new Error(`the violations are: ${Object.keys(VIOLATIONS).join(', ')}`);
-  console.log(`${name}: ${measure(join(import.meta.dirname, '..'), test)}`);
-  if (values.against !== undefined)
-    console.log(`  in ${values.against}: ${measure(resolve(values.against), test)}`);
+  const budget = parseDuration(values.budget, '--budget') / 1000;
+  const { seconds, text } = measure(join(import.meta.dirname, '..'), test, budget);
+  console.log(`${name}: ${text}`);
+  if (values.against === undefined || seconds === 0) continue;
+  const other = measure(resolve(values.against), test, Math.min(budget, MOST_RATIO * seconds));
+  console.log(`  in ${values.against}: ${other.text}`);
 }

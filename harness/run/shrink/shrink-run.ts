@@ -24,6 +24,8 @@ import { shrinkOnRealNodes } from './shrink-real.ts';
 import { phaseAnnotation } from '../../record/annotations.ts';
 
 const REAL_BUDGET_MS = 30 * 60_000;
+/** The end of the budget is left for stopping the last real nodes and for writing the report. */
+const WRAP_UP = { ms: 15_000, share: 0.25 };
 
 /**
  * Shrinks the run in a directory, and records the smallest version as a new run. Ctrl-C ends the search with the
@@ -42,7 +44,9 @@ export async function shrinkRun(
   const test = recordedTest(folder, plan, isTrusted);
   using interrupted = interrupts(print);
   if (isReal || shown === undefined) {
-    const end = AbortSignal.any([interrupted.stop, AbortSignal.timeout(budget ?? REAL_BUDGET_MS)]);
+    const budgetMs = budget ?? REAL_BUDGET_MS;
+    const searchMs = Math.round(budgetMs - Math.min(WRAP_UP.ms, WRAP_UP.share * budgetMs));
+    const end = AbortSignal.any([interrupted.stop, AbortSignal.timeout(searchMs)]);
     const shrunk = await shrinkOnRealNodes(
       test,
       { plan, result, history, annotations },
