@@ -16,8 +16,6 @@ export function headlineOf(seen: string): string {
   return problem.length > (/[[{]/.test(problem) ? MAX_WITH_JSON : MAX_HEADLINE) ? '' : problem;
 }
 
-const isStatus = (number: number): boolean => number >= 200 && number < 600;
-
 /**
  * Returns a string that is the same for failures that differ only in their keys, replicas and numbers. If one number was
  * expected and another was found, the string keeps which of them is larger. If a successful HTTP status was
@@ -30,6 +28,6 @@ export function kindOfFailure(seen: string): string {
   const at = expected?.findIndex((number, i) => number !== actual?.[i]) ?? -1;
   const [wanted, found] = [expected?.[at], actual?.[at]];
   if (wanted === undefined || found === undefined) return kindOfError(problem);
-  const isRefusal = [200, 201, 204].includes(wanted) && isStatus(found) && found >= 400;
+  const isRefusal = [200, 201, 204].includes(wanted) && found >= 400 && found < 600;
   return `${kindOfError(problem)} (${isRefusal ? found : found > wanted ? 'more' : 'less'})`;
 }

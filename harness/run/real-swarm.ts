@@ -12,14 +12,12 @@ import { interrupts, type Interrupts } from '../support/interrupt.ts';
 import { displayPath } from '../support/source-location.ts';
 import { checkRun, workloadOf, type Judged } from './check-run.ts';
 import { ResultFiles } from './folder-store.ts';
-import { ConcurrentTests } from './concurrent-tests.ts';
+import { ConcurrentTests, MOST_UNSTARTED } from './concurrent-tests.ts';
 import type { Observer, Run } from './run-test.ts';
 import { hasLightLoad, runsOnThisMachine } from './side-by-side.ts';
 import type { FinishedPart, RealSwarmOptions } from './swarm-part.ts';
 import { NO_TESTS, whyNoVerdict, withTest } from './swarm-totals.ts';
 
-/** If this many tests in a row cannot run, the others would probably fail in the same way. */
-const MOST_FAILURES = 3;
 /** One in this many tests starts its nodes without their initial data, because first starts have bugs too. */
 const FROM_NOTHING = 6;
 
@@ -128,8 +126,8 @@ class FinishedTests {
   }
 
   get isStuck(): boolean {
-    const latest = this.#parts.slice(-MOST_FAILURES);
-    return latest.filter(({ verdict }) => verdict === 'could-not-run').length === MOST_FAILURES;
+    const latest = this.#parts.slice(-MOST_UNSTARTED);
+    return latest.filter(({ verdict }) => verdict === 'could-not-run').length === MOST_UNSTARTED;
   }
 
   get isInterrupted(): boolean {

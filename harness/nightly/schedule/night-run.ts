@@ -2,6 +2,7 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { escapeControls } from 'knossos-js/results';
 import { readPlan } from '../../record/plan-file.ts';
+import { REPLAYS } from '../../report/trend/absence.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { seeded } from '../../random.ts';
 import { plural, systemName } from '../../report/format.ts';
@@ -43,11 +44,6 @@ import type { NightRecord } from '../campaign/night-record.ts';
 import { runInTerminal } from '../reports/terminal.ts';
 import { withSeed } from '../../support/shell-words.ts';
 
-/**
- * How many times to rerun a test with the same seed after it has found a violation. This applies only if the runtime is
- * not deterministic.
- */
-const REPLAYS = 3;
 /**
  * If there is no budget, this is how long a test may run with new seeds to confirm that a violation is fixed. Later
  * nightly runs continue where it left off.

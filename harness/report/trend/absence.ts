@@ -14,6 +14,8 @@ const FACTOR = 5;
  * minimum is lower for real nodes, because their runs take much longer.
  */
 const FEWEST = { simulated: 50, real: 10 } as const;
+/** How many times the seed of a violation is run again, if the runtime is not deterministic. */
+export const REPLAYS = 3;
 /**
  * The number of earlier nights that Labrys considers when it estimates how hard a violation is to find. An earlier
  * night matters for this estimate if it tested the same code and missed the violation.

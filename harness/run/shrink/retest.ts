@@ -4,7 +4,7 @@ import type { TestOptions } from '../../plan/test-options.ts';
 import type { FailureRate } from '../../record/plan.ts';
 import { plural } from '../../report/format.ts';
 import { readRun } from '../../report/run-files.ts';
-import { runsToConfirmFix } from '../../report/trend/absence.ts';
+import { REPLAYS, runsToConfirmFix } from '../../report/trend/absence.ts';
 import { interrupts } from '../../support/interrupt.ts';
 import type { Judged } from '../check-run.ts';
 import type { ShrinkRequest } from '../child-protocol.ts';
@@ -12,8 +12,6 @@ import { recordedTest } from '../recorded-test.ts';
 import type { Print } from '../store.ts';
 import { describeTrial, RecordedTrials, repetitionOf, type FinishedTrial } from './recorded-trials.ts';
 
-/** The number of times that the failing seed is run on real nodes, as in a nightly run. */
-const SAME_SEED_RUNS = 3;
 /** The test is given up after this many runs in a row that had no verdict. */
 const MOST_WITHOUT_VERDICT = 5;
 
@@ -54,7 +52,7 @@ export async function retestRun(
 
   const before = { runs: plan.shrunk?.runs ?? 1, failures: plan.shrunk?.failures ?? 1 };
   const isExact = plan.runtime === 'sim' || plan.runtime === 'vm';
-  const sameSeed = isExact ? 1 : SAME_SEED_RUNS;
+  const sameSeed = isExact ? 1 : REPLAYS;
   const needed =
     sameSeed + runsToConfirmFix(Math.ceil(before.runs / before.failures), plan.runtime === 'sim');
   // An exact run that was shrunk tests nothing new when it is repeated, so other seeds run the whole test.

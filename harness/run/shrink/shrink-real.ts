@@ -4,6 +4,7 @@ import type { TestOptions } from '../../plan/test-options.ts';
 import type { FailureRate } from '../../record/plan.ts';
 import { plural } from '../../report/format.ts';
 import type { Judged } from '../check-run.ts';
+import { MOST_UNSTARTED } from '../concurrent-tests.ts';
 import type { Print } from '../store.ts';
 import { guessesFor, withoutFaults } from './guesses.ts';
 import { describeTrial, RecordedTrials, repetitionOf } from './recorded-trials.ts';
@@ -56,9 +57,6 @@ function labelOf({ nemesis = 'none', nemesisInterval, time, nodes, onlyFaults }:
     .slice(1)
     .join(' ');
 }
-
-/** If this many tests in a row cannot run, the others would probably fail in the same way. */
-const MOST_UNSTARTED = 3;
 
 interface Tally extends FailureRate {
   readonly started: number;
