@@ -66,6 +66,8 @@ export class RecoveryCheck {
   #began = 0;
   /** The time at which the latest acknowledged write was invoked. */
   #lastWriteAt = -Infinity;
+  /** The time at which the nodes that had crashed were ready again. */
+  #restartedAt = -Infinity;
   /** The operation names of all writes that have been acknowledged. */
   readonly #names = new Set<string>();
   /**
@@ -92,6 +94,14 @@ export class RecoveryCheck {
       const names = this.#withoutNode.get(node) ?? new Map<string, number>();
       this.#withoutNode.set(node, names.set(name, invokedAt));
     }
+  }
+
+  /** Records that these nodes have been restarted after a crash, which the system must recover from like a fault. */
+  onRestarted(nodes: readonly string[]): void {
+    const { recorder, time } = this.#request;
+    const names = [...new Set(nodes)];
+    this.#restartedAt = time.now();
+    recorder.annotate('restarted', `${names.join(', ')} restarted after crashing`, { nodes: names });
   }
 
   /**
@@ -201,7 +211,7 @@ export class RecoveryCheck {
   }
 
   get #healedAt(): number {
-    return Math.max(...this.#request.nemesis.healedAt);
+    return Math.max(this.#restartedAt, ...this.#request.nemesis.healedAt);
   }
 
   /** True if many writes have been tried, so that a run without a successful one is bad news. */

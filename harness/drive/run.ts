@@ -417,6 +417,7 @@ export class RunDriver {
       throw error;
     }
     const crashes = this.#monitor.crashes.length;
+    if (crashes > 0) this.#recovery.onRestarted(this.#monitor.crashes.map(({ node }) => node));
     if (main) await this.#recovery.run(main.phase, main.source);
     // Restart any node that crashed under the load of the recovery check, so that the final reads show which of its
     // data survived.

@@ -41,6 +41,7 @@ const busy = (since: number, until: number, slowdown?: number): SmallAnnotation 
   { details: { since: since * 1e9, until: until * 1e9, ...(slowdown && { slowdown }) } },
 ];
 const KILL = { from: 5, to: 15 };
+const CRASH: SmallAnnotation = [10, 'crash', ''];
 const POWER_FAILURE = { ...KILL, details: { needs: ['disk', 'kill'], leaves: 'dead' as const } };
 const DAMAGE = { from: 1, to: 2, details: { outsideFaultModel: true } };
 const FORBIDDEN = { operations: error(20), end: { violatingErrors: ['oops'] } };
@@ -65,6 +66,17 @@ test.each<readonly [string, Given, string]>([
     '0 0',
   ],
   ['an error at a node that never works', { operations: error(3, 'oops', { node: 'n2' }) }, '1 0'],
+  ['an error long after a crash', { operations: error(50), annotations: [CRASH] }, '0 0'],
+  [
+    'the same just after the restart',
+    { operations: error(50), annotations: [CRASH, [45, 'restarted', '']] },
+    '0 0',
+  ],
+  [
+    'the same long after the restart',
+    { operations: error(50), annotations: [CRASH, [30, 'restarted', '']] },
+    '1 0',
+  ],
   ['a refusal', { operations: refusal('conflict') }, '0 0'],
   [
     'a failure that is no refusal',

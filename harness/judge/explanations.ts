@@ -50,10 +50,12 @@ export function disturbancesIn(annotations: readonly Annotation[], electionSecon
       ...(aftermath > AFTERMATH_NS && { aftermath }),
     };
   });
+  const restarts = annotationsNamed(annotations, 'restarted');
   const crashes = annotationsNamed(annotations, 'crash').map(({ time, nodes }) => ({
     from: time - CRASH_NOTICED,
-    to: Infinity,
+    to: restarts.find((restart) => restart.time >= time)?.time ?? Infinity,
     nodes,
+    ...(aftermath > AFTERMATH_NS && { aftermath }),
   }));
   return [...faults, ...crashes];
 }

@@ -157,6 +157,8 @@ const anyAnnotation = v.variant('name', [
   }),
   // Records that a node's process exited although no fault had killed it.
   annotation('crash', optionalDetails({ ...ofOutput, code: v.optional(number), signal: v.optional(string) })),
+  // Records that the nodes that had crashed are ready again.
+  annotation('restarted', {}),
   annotation('size', {
     details: record({
       /** The private memory of the node's processes, in bytes. */

@@ -7,13 +7,14 @@ import { APPLICATION_ROWS, RESTARTS, SHOP } from './applications.ts';
 const seed = Number(process.env['LABRYS_CATALOG_SEED'] ?? 1);
 
 test.for(APPLICATION_ROWS)('$behavior: $verdict', { timeout: 300_000 }, async (row) => {
-  const { behavior, workload = 'orders', availability, restarts, verdict, says = /./ } = row;
+  const { behavior, workload = 'orders', availability, restarts, crashes, verdict, says = /./ } = row;
   const load = { runtime: 'sim', time: restarts ? '6s' : '4s', rate: 15, clients: 4, seed } as const;
   const options = parseOptions({
     ...load,
     workload,
     availability,
-    options: { behavior },
+    options: { behavior, ...(crashes && { crash: 'once' }) },
+    allowCrashes: crashes,
     ...(restarts && RESTARTS),
   });
   const { result } = await runTest(await prepare(SHOP, options), { needsMap: false });

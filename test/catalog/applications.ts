@@ -31,6 +31,8 @@ const rests = (status: number): ShopRow => ({
 export const APPLICATION_ROWS: readonly (ShopRow & {
   readonly workload?: string;
   readonly availability?: number;
+  /** True if the database exits once during the load, and the test allows that. */
+  readonly crashes?: true;
 })[] = [
   {
     behavior: 'one-stays-read-only',
@@ -65,6 +67,13 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     behavior: 'reads-stay-flaky',
     about: 'After the database has restarted, every third read gets 500 for good.',
     restarts: true,
+    verdict: 'undecided',
+    says: /no fault explains.* returned 500/,
+  },
+  {
+    behavior: 'reads-stay-flaky',
+    about: 'The same happens after the database has crashed on its own, which the test allows.',
+    crashes: true,
     verdict: 'undecided',
     says: /no fault explains.* returned 500/,
   },
@@ -166,6 +175,12 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
       'A fifth of the orders fail, but 90 % must succeed. Successful evaluations of invariants do not count.',
     verdict: 'violation',
     says: /availability was/,
+  },
+  {
+    behavior: 'plain',
+    about: 'The database crashes on its own, which the test allows.',
+    crashes: true,
+    verdict: 'pass',
   },
   rests(409),
   rests(429),
@@ -278,6 +293,19 @@ done`,
     },
     verdict: 'violation',
     says: /expected status 409, got 200/,
+  },
+  {
+    behavior: 'limits-deletions',
+    about:
+      'A final check deletes two orders. The second deletion gets 429, and the repeated check misses the first order.',
+    scripts: {
+      finally_found: `for key in $(head -n 2 "$LABRYS_STATE/confirmed"); do
+  curl -fsS --max-time 5 -o /dev/null "http://$LABRYS_ADDRESS/orders/$key" || exit
+  curl -fsS --max-time 5 -o /dev/null -X DELETE "http://$LABRYS_ADDRESS/orders/$key" || exit
+done`,
+    },
+    verdict: 'undecided',
+    says: /error: 404/,
   },
   {
     behavior: 'limits-rate',

@@ -139,6 +139,13 @@ export const TROUBLES: readonly Trouble[] = [
     /No fault explains/,
     'A restart repeats jobs that had finished long before.',
   ),
+  {
+    name: 'drops-late-jobs',
+    about: 'A job is lost after the load has ended, although the jobs before and after it run.',
+    options: { ...JOBS, nemesis: 'none' },
+    verdict: 'violation',
+    says: /never ran/,
+  },
   passes('none', JOBS, 'A correct job queue is restarted, and repeats the jobs that were running.'),
   passes('standby', JOBS, 'Only one worker is active, and another one takes over after a restart.'),
   doubts('rare-damage', SWARM, /checksum mismatch/, 'In one test of a swarm, reads report a wrong checksum.'),

@@ -5,7 +5,7 @@ import { createServer, get } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const [name, address, db, data, behavior] = process.argv.slice(2);
+const [name, address, db, data, behavior, crash] = process.argv.slice(2);
 
 /** Returns the handler of the database, which maps keys to rows and syncs every change. */
 function database() {
@@ -15,6 +15,7 @@ function database() {
   closeSync(directory);
   const lines = readFileSync(`${data}/journal`, 'utf8').split('\n').slice(0, -1);
   const rows = new Map(lines.map((line) => JSON.parse(line)));
+  if (crash === 'once' && rows.size === 0) setTimeout(() => process.exit(1), 3000);
   const put = (key, row) => {
     writeSync(journal, `${JSON.stringify([key, row])}\n`);
     fsyncSync(journal);
@@ -108,6 +109,7 @@ function api() {
       return [404, 'no such order'];
     if (resource === 'payments')
       return behavior === 'payments-stay-down' && isBack() ? [502, 'no provider'] : await ask('get', key);
+    if (method === 'DELETE' && behavior === 'limits-deletions' && ++requests === 2) return [429, 'slow down'];
     if (method === 'DELETE') return await ask('delete', key).then(() => [200, 'deleted']);
     if (behavior === 'redirects' && resource === 'orders' && method === 'POST')
       return [307, '', `http://api1/new-orders/${key}`];

@@ -46,6 +46,7 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       },
     };
     const finished = new Set<string>();
+    let [addedAt, hasDropped] = [0, false];
 
     const execute = ({ f, key, input }: Request): unknown => {
       const value = disk.get(`key ${key}`) ?? null;
@@ -56,6 +57,12 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       if (f === 'cas') return value === (input as unknown[])[0] && (put((input as unknown[])[1]), true);
       if (f === 'enqueue') return put([...elements, input]);
       if (f === 'dequeue') return (put(elements.slice(1)), elements[0] ?? null);
+      if (f === 'add' && trouble === 'drops-late-jobs') {
+        // After the load, jobs are added half a second apart.
+        const isFirstLate = !hasDropped && upMs() > 5000 && upMs() - addedAt > 400;
+        addedAt = upMs();
+        if (isFirstLate) return void (hasDropped = true);
+      }
       if (f === 'finish' && trouble === 'runs-twice') {
         const [{ id: job }] = input as [StoredJob];
         if (!finished.has(job)) return void finished.add(job);
