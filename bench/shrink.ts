@@ -26,7 +26,7 @@ const VIOLATIONS: Readonly<Record<string, string>> = {
   'shop-twice': 'examples/shop/system.ts --option BUG=no-idempotency-key --nemesis swarm',
   'raft-ack-before-sync': `raft --bug ack-before-sync ${MIX} --quorum always --rate 60`,
   'bullmq-clock': 'bullmq --option store=postgresql --nemesis clock,pause,partition --nemesis-interval 1s',
-  'etcd-18667': 'etcd -w register --option writes=transactions --nemesis swarm',
+  'etcd-18667': 'etcd -w register --forms all --nemesis swarm',
   'nats-4320': `nats -w register --with keys=5 --with cas=2 ${MIX}`,
   'shop-never': 'examples/shop/system.ts --option BUG=no-sweep --nemesis swarm',
 };

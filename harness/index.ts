@@ -28,7 +28,7 @@ export { checkInterpreter, missingCommand } from './support/missing-command.ts';
 
 // Exports for writing clients.
 export { clientFor, clientsOn, NotApplied, Violation } from './client.ts';
-export type { Call, Client, ClientBinding, Connection, Session } from './client.ts';
+export type { Call, ChooseForm, Client, ClientBinding, Connection, Forms, Session } from './client.ts';
 export { HttpClient, type HttpReply, type HttpRequest } from './support/http.ts';
 export { onLines, parseAddress } from './support/sockets.ts';
 export { deadline, type Time } from './time.ts';

@@ -434,6 +434,7 @@ export class Load {
       }
       const { reads, deadlineMs } = this.#request;
       const operation = new Operation(worker, next, reads.has(next.f), now + deadlineMs * 1e6);
+      operation.formSeed = phase.formSeed;
       this.#begin(operation, phase, session, now);
       this.#call(operation, client);
       return true;
@@ -507,7 +508,8 @@ export class Load {
     };
     const onError = (error: unknown): void => this.#onError(operation, error);
     try {
-      operation.requests.during(() => method.call(client, new ClientCall(operation))).then(onReply, onError);
+      const call = new ClientCall(operation, this.#request.settings.forms);
+      operation.requests.during(() => method.call(client, call)).then(onReply, onError);
     } catch (error) {
       // The method threw synchronously. Handle the error asynchronously, like any other error.
       Promise.reject(error as Error).then(onReply, onError);

@@ -32,6 +32,13 @@ export const isNormalRefusal = (error: unknown): boolean =>
   (isNotApplied(error) || (error instanceof Error && error.name === 'RoutineError')) &&
   !withCauses(error).some(({ code, unexpected }) => unexpected || CONNECTION_FAILURE.test(String(code)));
 
+/**
+ * Returns whether an error or one of its causes is a `Violation`. The name identifies the class, because a user's file
+ * may import another copy of this package.
+ */
+export const isViolation = (error: unknown): boolean =>
+  withCauses(error).some(({ name }) => name === 'Violation');
+
 interface ConnectionError {
   readonly node: string;
   readonly time: number;
@@ -100,9 +107,7 @@ export class OperationErrors {
    * recorded as `fail`.
    */
   classify(error: unknown, isFail: boolean): void {
-    // The name identifies the class, because a user's file may import another copy of this package.
-    const isViolation = withCauses(error).some(({ name }) => name === 'Violation');
-    const messages = isViolation
+    const messages = isViolation(error)
       ? this.#violating
       : isNormalRefusal(error)
         ? !isFail && this.#routine
@@ -122,9 +127,8 @@ export class OperationErrors {
    */
   notConnected(node: string, error: unknown, hadFaults: boolean): void {
     const message = messageOf(error);
-    const isViolation = withCauses(error).some(({ name }) => name === 'Violation');
-    if (!isViolation && !soundsLikeDamage(message) && (hadFaults || isNormalRefusal(error))) return;
-    if (isViolation) this.classify(error, true);
+    if (!isViolation(error) && !soundsLikeDamage(message) && (hadFaults || isNormalRefusal(error))) return;
+    if (isViolation(error)) this.classify(error, true);
     if (this.#ofConnections.length < MAX_CLASSIFIED)
       this.#ofConnections.push({ node, time: this.#time.now(), message });
   }

@@ -1,6 +1,7 @@
 import type { Key, Operations } from 'knossos-js';
-import type { Call, Session } from '../client.ts';
+import type { Call, ChooseForm, Session } from '../client.ts';
 import { ExpectedError } from '../errors.ts';
+import { formChooser, usualForm } from '../support/choose-form.ts';
 import type { Afterwards, Invocation } from '../workload.ts';
 import type { ClientWorker } from './client-worker.ts';
 import { HttpRequests } from './http-requests.ts';
@@ -29,6 +30,10 @@ export class Operation {
   readonly requests: HttpRequests = new HttpRequests();
   /** The node that responded, if the client reported it. */
   answeredBy: string | undefined;
+  /** The forms that the client has chosen instead of the usual ones, if any. */
+  forms: Set<string> | undefined;
+  /** Determines the client's choices of forms. */
+  formSeed = 0;
   /**
    * The number of a new session, if the history records this operation in that session instead of the one in which it
    * was invoked. See {@link Sessions.reassign}.
@@ -87,6 +92,7 @@ export class ClientCall implements Call {
   readonly process: number;
   readonly session: Session;
   readonly answeredBy: (node: string) => void;
+  readonly form: ChooseForm;
   declare readonly signal: AbortSignal;
   readonly #operation: Operation;
 
@@ -101,14 +107,26 @@ export class ClientCall implements Call {
     },
   };
 
-  constructor(operation: Operation) {
+  /** @param forms the forms that the test has enabled */
+  constructor(operation: Operation, forms?: readonly string[]) {
     this.key = operation.key;
     this.value = operation.value;
     this.process = operation.process;
     this.session = operation.session;
     this.answeredBy = (node) => void (operation.answeredBy = node);
     this.#operation = operation;
+    this.form = forms ? formChooser(forms, operation.formSeed, (name) => this.noteForm(name)) : usualForm;
     Object.defineProperty(this, 'signal', ClientCall.#signal);
+  }
+
+  /** The seed of the choices of {@link form}, for a client that has to make them in another thread. */
+  get formSeed(): number {
+    return this.#operation.formSeed;
+  }
+
+  /** Records that the client has chosen a form. */
+  noteForm(name: string): void {
+    (this.#operation.forms ??= new Set()).add(name);
   }
 }
 

@@ -91,10 +91,10 @@ export class OutcomeRecorder {
   }
 
   #write(operation: Operation, outcome: Outcome, output: unknown, error?: string): void {
-    const { worker, session, process, f, key, otherNode } = operation;
+    const { worker, session, process, f, key, otherNode, forms } = operation;
     operation.newSession ??= this.#sessions?.reassign(worker, session, outcome);
     try {
-      this.#recorder.end(process, outcome, f, key, output, error, otherNode, operation.newSession);
+      this.#recorder.end(process, outcome, f, key, output, error, otherNode, operation.newSession, forms);
     } catch (cause) {
       throw outcome === 'ok' && !(cause instanceof LabrysError) ? new UnrecordableOutput(cause) : cause;
     }

@@ -48,6 +48,7 @@ export function withOwnKeys(binding: ClientBinding, run: string): ClientBinding 
               process: call.process,
               session: call.session,
               answeredBy: call.answeredBy,
+              form: call.form,
               get signal() {
                 return call.signal;
               },

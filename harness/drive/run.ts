@@ -24,6 +24,7 @@ import { featuresOf } from './system-features.ts';
 import { type Readiness, readySeconds, recover, repairOf, untilReady } from './ready.ts';
 import type { DriveRequest, DriveSummary, RunStage } from './request.ts';
 import { generatorOf } from './source.ts';
+import { recordWrongData, verifyStoredData } from './stored-data.ts';
 import { NodeMonitor } from './node-monitor.ts';
 import { collectReports } from './node-reports.ts';
 import { RecoveryCheck } from './recovery-check.ts';
@@ -182,7 +183,10 @@ export class RunDriver {
         delays: cluster.delays,
       },
       clients: () => this.#load.clients,
-      features: { ...featuresOf(request, cluster.nodes), upgrade: this.#upgrade },
+      features: {
+        ...featuresOf(request, cluster.nodes, (error, when) => recordWrongData(request, error, when)),
+        upgrade: this.#upgrade,
+      },
     });
     this.#programs = binding.isProgram && new ClientPrograms(request);
     const served = cluster.nodes.filter((node) => request.system.serves?.(node) ?? true);
@@ -311,6 +315,7 @@ export class RunDriver {
           // A longer load leaves more to check.
           const seconds = phase.seconds && phase.seconds * this.#overrun;
           await this.#final.run({ ...phase, seconds }, generatorOf(source));
+          await verifyStoredData(this.#request);
           continue;
         }
         mainSource = generatorOf(source);

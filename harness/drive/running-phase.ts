@@ -26,6 +26,7 @@ export class RunningPhase {
   readonly #selected: ReadonlySet<number> | undefined;
   /** The number of operations that the generator has produced in this phase. */
   #generated = 0;
+  readonly #firstFormSeed: number;
   #isStopped = false;
   readonly #stopTimer: TimerHandle | undefined;
   #arrivalTimer: TimerHandle | undefined;
@@ -40,6 +41,7 @@ export class RunningPhase {
     this.name = phase.name;
     this.source = source;
     this.random = random.fork(`operations ${phase.name}`);
+    this.#firstFormSeed = random.fork(`forms ${phase.name}`).below(2 ** 30);
     this.perSecond = phase.perSecond ?? Infinity;
     this.#time = time;
     this.#isDrained = isDrained;
@@ -58,7 +60,16 @@ export class RunningPhase {
 
   /** Counts an operation that the generator has produced, and returns whether the plan says to skip it. */
   skipsNext(): boolean {
-    return this.#selected?.has(this.#generated++) === false;
+    const number = this.#generated++;
+    return this.#selected?.has(number) === false;
+  }
+
+  /**
+   * The seed for the forms of the operation that the generator produced last. It does not depend on which operations are
+   * skipped, so an operation keeps its forms while a run is shrunk.
+   */
+  get formSeed(): number {
+    return this.#firstFormSeed + this.#generated;
   }
 
   /**

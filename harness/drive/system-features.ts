@@ -11,8 +11,16 @@ import { withTimeout } from './timeout.ts';
 const adminTimeoutMs = 10_000;
 const armTimeoutMs = 3000;
 
-/** Returns the system's optional features, bound to the nodes of this run and with a timeout on every request. */
-export function featuresOf(readiness: Readiness, nodes: readonly Node[]): Features {
+/**
+ * Returns the system's optional features, bound to the nodes of this run and with a timeout on every request.
+ *
+ * @param onAdminError called when an administrative operation fails, with a phrase such as `during compact at n1`
+ */
+export function featuresOf(
+  readiness: Readiness,
+  nodes: readonly Node[],
+  onAdminError?: (error: unknown, when: string) => void,
+): Features {
   const { system, settings, time } = readiness;
   const { admin, failpoints } = system;
   const operations = Object.entries(admin ?? {}).map(([name, { atLeader = false, run }]) => [
@@ -20,7 +28,12 @@ export function featuresOf(readiness: Readiness, nodes: readonly Node[]): Featur
     {
       atLeader,
       run: (at: Node) =>
-        withTimeout(time, adminTimeoutMs, undefined, (signal) => run(at, { settings, time, signal })),
+        withTimeout(time, adminTimeoutMs, undefined, (signal) => run(at, { settings, time, signal })).catch(
+          (error: unknown) => {
+            onAdminError?.(error, `during ${name} at ${at.name}`);
+            throw error;
+          },
+        ),
     },
   ]);
   return {

@@ -107,8 +107,8 @@ export class Excerpts {
         if (f !== 'read') this.#register(operation.key).updates.push(operation);
         return index;
       },
-      end: (process, type, f, key, output, error, node, session) => {
-        const index = recorder.end(process, type, f, key, output, error, node, session);
+      end: (process, type, f, key, output, error, node, session, forms) => {
+        const index = recorder.end(process, type, f, key, output, error, node, session, forms);
         const operation = this.#open.get(process);
         if (type !== 'info') this.#open.delete(process);
         if (operation === undefined) return index;

@@ -9,6 +9,7 @@ import type { Result } from '../record/result.ts';
 import type { AnyWorkload } from '../workload.ts';
 import type { Checked } from './checked.ts';
 import { countMessages } from './count-messages.ts';
+import { withForms } from './forms.ts';
 import { checkProperties } from './properties.ts';
 import type { HistorySource } from './read-history.ts';
 import { hasOwnWorkload, resultOf, type ResultInput } from './result-of.ts';
@@ -111,7 +112,7 @@ export async function judge(
   const tell = workload.callbacks ? withHistoryOfKey : hasOwnWorkload(plan) ? withLeadUp : undefined;
   if (tell) for (const [i, checked] of checks.entries()) checks[i] = tell(checked, read.history, annotations);
   const run = { folder, plan, ...gathered, properties, cutShort, checkMs };
-  let result = resultOf({ ...run, checks });
+  let result = withForms(resultOf({ ...run, checks }), read);
   onResult?.(result);
   options.onVerdict?.(result);
 
@@ -124,7 +125,7 @@ export async function judge(
     const again = await inThread({ ...task, checker, processorMs: ms }, limits);
     if ('failed' in again || again.answer.verdict.valid !== true) continue;
     checks[checker] = again.answer;
-    result = resultOf({ ...run, checks });
+    result = withForms(resultOf({ ...run, checks }), read);
     onResult?.(result);
   }
   if (!hasOpenModels) return result;

@@ -85,6 +85,7 @@ export function createPlan(request: PlanRequest): Plan {
     seed: request.seed,
     options: request.options,
     bug: request.bug,
+    ...(request.forms && { forms: request.forms }),
     models: request.models,
     promisesLinearizability: request.promisesLinearizability,
     runtime: request.runtime,

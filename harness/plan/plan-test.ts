@@ -50,6 +50,7 @@ export function planTest(test: TestSelection): Plan {
     now: new Date(),
     system: describeSystem(test, pace?.rate),
     options: settings.options,
+    forms: settings.forms,
     workload: describeWorkload(load, time),
     clients: options.clients ?? pace?.clients,
     deadline: options.deadline ?? pace?.deadlineMs,
@@ -83,6 +84,7 @@ export function repeatingOptions(test: TestSelection): TestOptions {
   return {
     ...options,
     workload: load.requested,
+    forms: test.settings.forms && options.forms,
     nemesis: faults.oneByOne ? nemesis.trim() : named.join(',') || undefined,
     outages: hasOutages(test) && named.length > 0,
   };

@@ -29,7 +29,22 @@ export const problemsOfSystem = defaultExport('defineSystem({ … })', {
   clients: v.message(v.array(client), 'a list of clientFor(workload, open)'),
   packages: v.optional(func),
   replacedPackages: v.optional(object),
+  forms: v.optional(
+    v.union(
+      [
+        v.array(
+          v.pipe(
+            string,
+            v.regex(/^[a-z][a-z0-9-]*$/, 'a name made of lowercase letters, digits and hyphens'),
+          ),
+        ),
+        func,
+      ],
+      "a list of names, such as ['merge'], or a function that returns one",
+    ),
+  ),
   setup: v.optional(func),
+  verify: v.optional(func),
   repair: v.optional(func),
   leaders: v.optional(func),
   specification: v.optional(func),

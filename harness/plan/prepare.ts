@@ -12,6 +12,7 @@ import { requireMachineSupports } from './named-faults.ts';
 import { planTest, repeatingOptions } from './plan-test.ts';
 import { resolveTest } from './resolve-test.ts';
 import { selectFaults } from './select-faults.ts';
+import { selectForms } from './select-forms.ts';
 import { selectMachines } from './select-machines.ts';
 import { selectRuntime, type RuntimeEnvironment, type SelectedRuntime } from './select-runtime.ts';
 import { requireBoth, upgradedRecipes } from './select-upgrade.ts';
@@ -64,9 +65,16 @@ export async function prepare(
   { checkMachine = true } = {},
 ): Promise<PreparedTest> {
   using _planning = waitingFor('the system to be loaded and the test to be planned');
-  const test = await resolveTest(specifier, requestedOptions);
+  const resolved = await resolveTest(specifier, requestedOptions);
+  const load = await selectWorkload(resolved);
+  const forms = selectForms(
+    resolved.system,
+    resolved.settings.options,
+    load.workload.name,
+    resolved.options.forms,
+  );
+  const test = { ...resolved, settings: { ...resolved.settings, ...(forms.length > 0 && { forms }) } };
   const { system, project, options, settings, nemesis } = test;
-  const load = await selectWorkload(test);
   requirePackages(system.packages?.(settings, load.workload.name) ?? [], system.name);
 
   const machines = await selectMachines(test);

@@ -255,6 +255,12 @@ export const OPTIONS = {
   ),
   options: row('everyday', '--option <name=value>', pairs, 'set a system option (repeatable)'),
   with: row('load', '--with <name=value>', pairs, 'set a workload option (repeatable)'),
+  forms: row(
+    'load',
+    '--forms <names>',
+    names,
+    'the equivalent forms of operations that clients mix with the usual ones, separated by commas, or all or none; see `labrys list SYSTEM` (default: none; a swarm chooses some)',
+  ),
   upgrade: row(
     'faults',
     '--upgrade <name=value>',

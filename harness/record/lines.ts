@@ -54,10 +54,12 @@ export function endLine(
   error: string | undefined,
   node?: string,
   session?: number,
+  forms?: Iterable<string>,
 ): string {
   const by = node === undefined ? '' : field('node', quoted(node));
+  const how = forms === undefined ? '' : field('forms', JSON.stringify([...forms]));
   const why = error === undefined ? '' : field('error', jsonOf(error));
-  return `{"index":${index},"time":${now},"process":${process}${field('session', jsonOf(session))}${by},"type":"${type}","f":${quoted(f)}${keyField(key)}${field('value', json)}${why}}\n`;
+  return `{"index":${index},"time":${now},"process":${process}${field('session', jsonOf(session))}${by},"type":"${type}","f":${quoted(f)}${keyField(key)}${field('value', json)}${why}${how}}\n`;
 }
 
 /** Caches the JSON-quoted names of nodes, operations and keys. The cache is cleared whenever it fills up. */

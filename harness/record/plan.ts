@@ -225,6 +225,8 @@ export const Plan = record({
   ),
   options: mapOf(string),
   bug: v.optional(text),
+  /** The forms of operations that clients mix with the usual ones. This field is absent if there are none. */
+  forms: v.optional(list(text)),
   /** The workload and its options. If `inSystem` is true, the workload is defined in the system's file. */
   workload: record({ name: text, inSystem: v.optional(flag), options: mapOf(v.unknown()) }),
   /**

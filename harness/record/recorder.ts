@@ -38,7 +38,8 @@ export interface Recorder {
   /**
    * Records the completion of an operation. `value` is the output of an `ok` operation, and `error` is the reason for
    * any other outcome. `node` is the node that responded, if it differs from the node that the request was sent to.
-   * `session` is the operation's session, if that session began during the call.
+   * `session` is the operation's session, if that session began during the call. `forms` are the forms that the client
+   * chose instead of the usual ones.
    */
   end(
     process: number,
@@ -49,6 +50,7 @@ export interface Recorder {
     error?: string,
     node?: string,
     session?: number,
+    forms?: Iterable<string>,
   ): number;
   /** Records an event that is not an operation, such as a fault or the start of a phase. */
   annotate(...annotation: AnnotationArguments): number;
@@ -234,10 +236,10 @@ function eventWriter(time: Time, append: (line: string, now: number) => void): O
       append(invokeLine(next, now, process, node, f, key, jsonOf(value), session), now);
       return next++;
     },
-    end: (process, type, f, key, value, error, node, session) => {
+    end: (process, type, f, key, value, error, node, session, forms) => {
       const now = time.now();
       const json = type === 'ok' ? jsonOf(value) : '';
-      append(endLine(next, now, process, type, f, key, json, error, node, session), now);
+      append(endLine(next, now, process, type, f, key, json, error, node, session, forms), now);
       return next++;
     },
     annotate: (...[name, what, extra]) => {

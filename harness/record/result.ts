@@ -181,6 +181,18 @@ export const Counterexample = record({
       state: string,
     }),
   ),
+  /** The forms of operations that the violation involves. This field is absent if only the usual ones were used. */
+  forms: v.optional(
+    record({
+      /** The forms that the counterexample's operations used instead of the usual ones. */
+      used: list(string),
+      /**
+       * The forms that occur in each of the run's listed `anomalies`, more often than chance explains. `share` is the
+       * fraction of all operations that used the form.
+       */
+      suspects: list(record({ name: string, anomalies: fromZero, share: fromZero })),
+    }),
+  ),
   /** The faults that were active during the counterexample's operations, or shortly before them. */
   faults: list(FaultInterval),
   /** All other faults between the first and the last operation. This field is absent if there are none. */

@@ -1,6 +1,6 @@
 import type { Verdict, Mention } from 'knossos-js';
 import { describeExtent, escapeControls } from 'knossos-js/results';
-import type { FaultInterval, Result } from '../record/result.ts';
+import type { Counterexample, FaultInterval, Result } from '../record/result.ts';
 import { linkOf, type Proof } from './counterexample/proof.ts';
 import { leaves } from '../record/leaves.ts';
 import { capitalise, countAnomalies } from './headline.ts';
@@ -84,6 +84,7 @@ export function furtherFacts(result: Result, proof: Proof | undefined): string[]
   const { checker } = proof.counterexample;
   const verdict = leaves(result.checks).find((one) => one.checker === checker && one.valid === false);
   sentences.push(...(verdict === undefined ? [] : otherExtents(verdict, result.extent)));
+  sentences.push(...formSentences(proof.counterexample));
   // A client that reports an unknown outcome as a failure makes a correct system look broken. This is the most common
   // bug in clients.
   if (proof.operations.some(({ outcome }) => outcome === 'fail'))
@@ -91,6 +92,24 @@ export function furtherFacts(result: Result, proof: Proof | undefined): string[]
       'Check the client: it must not throw NotApplied for an operation that may have taken effect.',
     );
   return sentences;
+}
+
+/** The verdict lists the forms of a counterexample only up to this number. A longer list would point at nothing. */
+const MOST_FORMS = 8;
+
+/** Names the forms of operations that all anomalies have in common, or else those that the counterexample used. */
+function formSentences({ forms }: Counterexample): string[] {
+  if (forms === undefined) return [];
+  const { used, suspects } = forms;
+  if (suspects.length > 0)
+    return suspects.map(
+      ({ name, anomalies, share }) =>
+        `${anomalies === 1 ? 'The anomaly involves' : `All ${anomalies} listed anomalies involve`} the form ${formatName(name)}, which only ${Math.ceil(100 * share)} % of the operations used.`,
+    );
+  const names = used.map((name) => formatName(name)).join(', ');
+  return used.length > MOST_FORMS
+    ? []
+    : [`These operations used the ${used.length === 1 ? 'form' : 'forms'} ${names}.`];
 }
 
 /**

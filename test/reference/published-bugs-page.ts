@@ -17,7 +17,7 @@ The first row shows that Labrys can trigger and recognize such bugs. It does not
 ## Known bugs
 
 A swarm found each of the following bugs. [Its command](#commands) adds at most a workload, a model and a topology, and uses the same faults as every other swarm.
-We added etcd's workload \`watch-cache\` and its option \`writes\` for the bugs that they find. The other ${missed.length} known bugs [were missed](#known-bugs-that-labrys-missed).
+We added etcd's workload \`watch-cache\` and its form \`txn-with-old-read\` for the bugs that they find. The other ${missed.length} known bugs [were missed](#known-bugs-that-labrys-missed).
 
 | bug | version | seeds that found it | median time | fixed version |
 |---|---|---|---|---|

@@ -5,6 +5,7 @@
 import type { Key } from 'knossos-js';
 import type { Call, ClientBinding } from '../../harness/client.ts';
 import type { Job } from '../jobs.ts';
+import { usualForm } from '../../harness/support/choose-form.ts';
 
 /** The options of the `jobs` workload that describe the guarantees of {@link jobOperations}. */
 export const QUEUE_PROMISES = {
@@ -95,6 +96,7 @@ export function withWorkers(
           process,
           session: { id: process, token: undefined },
           answeredBy() {},
+          form: usualForm,
           signal,
         };
         return client[f]?.(call).catch(() => undefined);

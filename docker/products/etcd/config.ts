@@ -20,10 +20,9 @@ export const thresholds = {
     about: 'for how many seconds old revisions are kept before etcd compacts them by itself; 0: forever',
     default: '0',
     // Continuous compaction cancels every watch that lags, so tests with watchers leave compaction to the maintenance
-    // commands and to the watchers themselves. Transactions read old revisions, and such reads take a different code
-    // path once the revisions have been compacted, so their tests always enable compaction.
-    variations: ({ writes }, workload) =>
-      workload?.startsWith('watch') ? [] : writes === 'transactions' ? ['1', '3'] : ['0', '0', '0', '2'],
+    // commands and to the watchers themselves. Most other tests enable it, because some forms of writes read old revisions,
+    // and such reads take a different code path once the revisions have been compacted.
+    variations: (_, workload) => (workload?.startsWith('watch') ? [] : ['0', '1', '1', '3']),
   },
   'compaction-batch': {
     about: 'how many revisions a compaction deletes in one transaction',

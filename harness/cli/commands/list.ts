@@ -10,6 +10,7 @@ import { rolesOf, type System } from '../../system.ts';
 import { didYouMean } from '../../support/did-you-mean.ts';
 import { optionComments } from '../../plan/option-comments.ts';
 import { systemOptions } from '../../plan/plugin-options.ts';
+import { allFormsOf } from '../../plan/select-forms.ts';
 import { promisesOf } from '../../plan/select-models.ts';
 import { isPath, loadAll, loadSystem, workloadFile } from '../../plan/plugins.ts';
 import type { AnyWorkload } from '../../workload.ts';
@@ -217,6 +218,7 @@ function describeFault(fault: Fault): ListEntry {
 function describeSystem(system: System): ListEntry {
   const promises = promisesOf(system, systemOptions(system));
   const { name, about = '', options = {}, bugs = {}, clients, workloads = {} } = system;
+  const forms = allFormsOf(system);
   const usable = [...clients.map(({ workload }) => workload), ...Object.keys(workloads)];
   return {
     name,
@@ -230,6 +232,7 @@ function describeSystem(system: System): ListEntry {
         `--option ${option}=${(choices ?? [usual]).join('|')}`,
         `${about} (default: ${usual})`,
       ]),
+      ...(forms.length > 0 ? [['--forms NAMES', `equivalent forms of operations: ${forms.join(', ')}`]] : []),
       ...Object.entries(bugs).map(([bug, does]) => [`--bug ${bug}`, does]),
       ...Object.entries(system.admin ?? {}).map(([operation, { about }]) => [
         `--nemesis admin:${operation}`,

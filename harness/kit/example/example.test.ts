@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { NotApplied } from '../../client.ts';
 import type { Settings } from '../../system.ts';
+import { usualForm } from '../../support/choose-form.ts';
 import system from './system.ts';
 
 const settings: Settings = { options: {}, bug: undefined, runtime: 'sim' };
@@ -33,6 +34,7 @@ test('the example redirects clients to the primary, and confirms no write while 
         process: 0,
         session: { id: 0, token: undefined },
         answeredBy() {},
+        form: usualForm,
         signal,
       });
     await ask('write', 1);

@@ -1,12 +1,13 @@
 import type { ModelName } from 'knossos-js';
 import { seeded, type Random } from '../../random.ts';
-import type { Settings, System } from '../../system.ts';
+import { formsOf, type Settings, type System } from '../../system.ts';
 import { defaultNodes } from '../create-plan.ts';
 import { Dealer } from './dealer.ts';
 import { systemOptions } from '../plugin-options.ts';
 import { workloadIn } from '../../support/bound-workload.ts';
 import type { AnyWorkload } from '../../workload.ts';
 import { loadWorkload } from '../plugins.ts';
+import { allFormsOf } from '../select-forms.ts';
 import { isPromised, promisesOf, refutableBy, workloadFor, workloadsFor } from '../select-models.ts';
 import { realSeedAt } from './divide.ts';
 import { hasTransactions } from './draw-faults.ts';
@@ -30,8 +31,8 @@ export interface DrawnTest {
 
 /**
  * Uses the seed to choose everything that the command line and the system leave unspecified, because many bugs appear
- * only in a particular test configuration. It chooses the workload and its settings, the system's settings, the numbers
- * of nodes and clients, and, in the simulation, the rate. All choices are returned as options, so that they also appear
+ * only in a particular test configuration. It chooses the workload and its settings, the system's settings, the forms
+ * of operations, the numbers of nodes and clients, and, in the simulation, the rate. All choices are returned as options, so that they also appear
  * in the command that reproduces the run.
  *
  * A swarm on real nodes has few tests, so each test's choices complement those of the earlier tests (see {@link Dealer}).
@@ -126,8 +127,20 @@ async function dealTest(
     quorum: given.quorum ?? defaults?.quorum ?? (role.faults === 'mix' ? undefined : 'always'),
     outages: given.outages ?? true,
   };
-  return { options: drawn, role };
+  const available = workload === undefined ? [] : formsOf(system, options, definition?.name ?? workload);
+  // A form that the user has named may not apply to every test. A misspelled one is kept, so that it is reported.
+  const forms =
+    given.forms?.filter((name) => available.includes(name) || !allFormsOf(system).includes(name)) ??
+    drawForms(available, random.fork('forms'), dealer);
+  return { options: { ...drawn, forms: forms.length > 0 ? forms : undefined }, role };
 }
+
+/**
+ * Chooses about half of the forms. With all of them, each form would be too rare to meet itself in a race. Forms are
+ * chosen last, so that their number does not affect how well the other settings are combined.
+ */
+const drawForms = (available: readonly string[], random: Random, dealer: Dealer): readonly string[] =>
+  available.filter((name) => dealer.pick(`form ${name}`, [true, false], random.fork(name)));
 
 function definitionOf(
   system: System,
@@ -139,7 +152,8 @@ function definitionOf(
 /**
  * Returns the given system options, and picks a random value for each remaining option from its `variations`. Each
  * value must be compatible with the options chosen before it, and the system must still guarantee the models in
- * `--model`.
+ * `--model`. If the user asks about a model that the system does not guarantee, its guarantees are not varied at all,
+ * because a weaker setting would violate that model for an uninteresting reason.
  */
 function drawSystemOptions(
   system: System,
@@ -149,10 +163,12 @@ function drawSystemOptions(
   dealer: Dealer,
 ): Pairs {
   const pairs = { ...given.options };
-  const keptWith = (options: Pairs): readonly ModelName[] =>
-    models.filter((model) =>
-      isPromised(model, promisesOf(system, systemOptions(system, options), given.workload)),
-    );
+  const promisesWith = (options: Pairs): readonly ModelName[] =>
+    promisesOf(system, systemOptions(system, options), given.workload);
+  const keptWith = (options: Pairs): readonly ModelName[] => {
+    const promises = promisesWith(options);
+    return models.every((model) => isPromised(model, promises)) ? models : promises;
+  };
   for (const [name, { variations = [] }] of Object.entries(system.options ?? {})) {
     if (Object.hasOwn(pairs, name)) continue;
     const all =
@@ -160,7 +176,7 @@ function drawSystemOptions(
         ? variations(systemOptions(system, pairs), given.workload)
         : variations;
     const choices = all.filter((value) =>
-      keptWith(pairs).every((model) => keptWith({ ...pairs, [name]: value }).includes(model)),
+      keptWith(pairs).every((model) => isPromised(model, promisesWith({ ...pairs, [name]: value }))),
     );
     if (choices.length > 0) pairs[name] = dealer.pick(`option ${name}`, choices, random.fork(name));
   }

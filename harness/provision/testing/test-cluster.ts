@@ -1,4 +1,5 @@
 import { mkdtempSync, rmSync } from 'node:fs';
+import { usualForm } from '../../support/choose-form.ts';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Operations } from 'knossos-js';
@@ -154,6 +155,7 @@ export function invocation<Value = undefined>(key: string, value?: Value, timeou
     process: 0,
     session: { id: 0, token: undefined as unknown },
     answeredBy() {},
+    form: usualForm,
     signal: AbortSignal.timeout(timeoutMs),
   };
 }

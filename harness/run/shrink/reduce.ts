@@ -1,13 +1,14 @@
 import { minimize } from './minimize.ts';
 
 /**
- * A reduced version of a run. It lists the numbers of the faults and operations to keep, and says how many clients to
- * use.
+ * A reduced version of a run. It lists the numbers of the faults and operations to keep, and says how many clients
+ * and which forms of operations to use.
  */
 export interface Reduced {
   readonly faults: readonly number[];
   readonly operations: readonly number[];
   readonly clients: number;
+  readonly forms?: readonly string[] | undefined;
 }
 
 /** Tests whether a reduced version of the run still reproduces the violation. */
@@ -20,7 +21,7 @@ export type Shows = (reduced: Reduced) => Promise<boolean>;
 export function memoized(shows: Shows): Shows {
   const outcomes = new Map<string, boolean>();
   return async (reduced) => {
-    const key = JSON.stringify([reduced.faults, reduced.operations, reduced.clients]);
+    const key = JSON.stringify([reduced.faults, reduced.operations, reduced.clients, reduced.forms]);
     const outcome = outcomes.get(key) ?? (await shows(reduced));
     outcomes.set(key, outcome);
     return outcome;
@@ -36,7 +37,7 @@ export function untilViolation(run: Reduced, suspects: readonly number[]): Reduc
 }
 
 /**
- * Finds the fewest faults, operations and clients that still reproduce a violation. No single fault or operation can be
+ * Finds the fewest faults, operations, forms and clients that still reproduce a violation. No single fault or operation can be
  * removed from the result. The result is deterministic as long as `shows` is.
  *
  * @param suspects the operations in the counterexample. If they are enough to reproduce the violation, most other
@@ -65,7 +66,9 @@ export async function reduce(
   if (beginning.operations.length < run.operations.length) await attempt(beginning);
   for (let before: Reduced | undefined; before !== current;) {
     before = current;
-    // Reduce the number of clients first. Doing so reassigns operations to different clients, and the violation is most
+    // Without one form, operations choose differently among the others, so try this while there are many operations.
+    await minimize(current.forms ?? [], (forms) => attempt({ forms }));
+    // Reduce the number of clients next. Doing so reassigns operations to different clients, and the violation is most
     // likely to survive the reassignment while the run still has many operations.
     for (let clients = 1; clients < current.clients; clients = Math.ceil(clients * 1.2))
       if (await attempt({ clients })) break;

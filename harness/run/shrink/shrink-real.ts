@@ -8,7 +8,7 @@ import { MOST_UNSTARTED } from '../concurrent-tests.ts';
 import type { Print } from '../store.ts';
 import { guessesFor, withoutFaults } from './guesses.ts';
 import { describeTrial, RecordedTrials, repetitionOf } from './recorded-trials.ts';
-import { completeRuns, isReliable, simplestOf, type Trials } from './simplest.ts';
+import { completeRuns, isReliable, simplestOf, withFewestForms, type Trials } from './simplest.ts';
 import type { RecordedViolation } from './suspect-faults.ts';
 
 /**
@@ -32,6 +32,7 @@ export async function shrinkOnRealNodes(
     print(`The violation did not appear again in ${plural(trials.count, 'run')}.`);
     return undefined;
   }
+  simplest = await reduceForms(simplest, original, trials);
   await completeRuns(simplest, trials);
   const control = withoutFaults(simplest);
   if (hasFaults(simplest)) await completeRuns(control, trials);
@@ -49,14 +50,36 @@ export async function shrinkOnRealNodes(
   });
 }
 
+/** Removes the forms of operations that a violation does not need. It begins with those that the report names. */
+async function reduceForms(
+  test: TestOptions,
+  { plan: { forms }, result }: RecordedViolation,
+  trials: Trials<TestOptions>,
+): Promise<TestOptions> {
+  if (forms === undefined) return test;
+  const { suspects = [], used = [] } = result.counterexample?.forms ?? {};
+  const likely = [suspects.map(({ name }) => name), used].map((some) =>
+    forms.filter((one) => some.includes(one)),
+  );
+  const withForms = (some: readonly string[]): TestOptions =>
+    some.length === forms.length ? test : { ...test, forms: some.length > 0 ? some : ['none'] };
+  return await withFewestForms(forms, likely, withForms, trials);
+}
+
 const hasFaults = ({ nemesis = 'none' }: TestOptions): boolean => nemesis !== 'none';
 
 /** Returns the options in which the tests of a search differ, as they appear on the command line. */
-function labelOf({ nemesis = 'none', nemesisInterval, time, nodes, onlyFaults }: TestOptions): string {
-  return wordsOf({ system: '', options: { nemesis, nemesisInterval, time, nodes, onlyFaults } })
+function labelOf({ nemesis = 'none', nemesisInterval, time, nodes, onlyFaults, forms }: TestOptions): string {
+  return wordsOf({ system: '', options: { nemesis, nemesisInterval, time, nodes, onlyFaults, forms } })
     .slice(1)
     .join(' ');
 }
+
+/** Returns a label for a line of progress, which has no room for the many forms that a swarm enables. */
+const briefLabelOf = ({ forms = [], ...test }: TestOptions): string =>
+  forms.length > 4
+    ? `${labelOf(test)}, ${plural(forms.length, 'form')}`
+    : labelOf({ ...test, ...(forms.length > 0 && { forms }) });
 
 interface Tally extends FailureRate {
   readonly started: number;
@@ -95,7 +118,7 @@ class CountedTrials implements Trials<TestOptions> {
       return {
         options: repetitionOf(test, started),
         onEnd: (trial) => {
-          this.#print(`${++this.count}: ${label}: ${describeTrial(trial)}`);
+          this.#print(`${++this.count}: ${briefLabelOf(test)}: ${describeTrial(trial)}`);
           this.#unstartedInRow = trial.result.verdict === 'could-not-run' ? this.#unstartedInRow + 1 : 0;
           if (this.#unstartedInRow > 0) return;
           const before = this.rateOf(test);

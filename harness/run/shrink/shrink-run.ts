@@ -65,6 +65,7 @@ export async function shrinkRun(
     faults: plan.faults.map(({ number }) => number),
     operations: plan.phases[0]?.operations ?? Array.from({ length: invoked }, (_, number) => number),
     clients: plan.clients,
+    forms: plan.forms,
   };
   let runs = 0;
   const { checker } = shown;
@@ -119,10 +120,10 @@ export async function shrinkRun(
   return await inChild(smallest, results, stop.aborted ? { stop: abandon } : interrupted);
 }
 
-const describe = ({ faults, operations, clients }: Reduced): string =>
-  `${plural(faults.length, 'fault')}, ${plural(clients, 'client')}, ${plural(operations.length, 'operation')}`;
+const describe = ({ faults, operations, clients, forms }: Reduced): string =>
+  `${plural(faults.length, 'fault')}, ${plural(clients, 'client')}, ${plural(operations.length, 'operation')}${forms ? `, ${plural(forms.length, 'form')}` : ''}`;
 
-const reducedTest = ({ system, options }: Test, { faults, operations, clients }: Reduced): Test => ({
+const reducedTest = ({ system, options }: Test, { faults, operations, clients, forms }: Reduced): Test => ({
   system,
   options: {
     ...options,
@@ -130,6 +131,7 @@ const reducedTest = ({ system, options }: Test, { faults, operations, clients }:
     onlyFaults: faults.length === 0 ? undefined : faults,
     onlyOperations: operations,
     clients,
+    forms: forms?.length ? forms : undefined,
     stopOnViolation: false,
     // A recorded run must not be able to grant permission to inject faults into machines, so ignore its --yes.
     yes: false,

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { FailureRate } from '../../record/plan.ts';
-import { isReliable, simplestOf, type Guess, type Trials } from './simplest.ts';
+import { isReliable, simplestOf, withFewestForms, type Guess, type Trials } from './simplest.ts';
 
 /** Returns trials in which the nth run of a test fails if `fails` says so, and which end after `budget` runs. */
 function trialsOf(fails: (test: string, run: number) => boolean, budget = Infinity) {
@@ -53,4 +53,14 @@ test('a smaller form is preferred if it is reliable, and a longer form if the gu
   expect(await simplestOf(guessesOf(2), always)).toBe('0 small');
   const rarely = trialsOf((name, run) => name === '0 long' || run === 0);
   expect(await simplestOf(guessesOf(2), rarely)).toBe('0 long');
+});
+
+test('exactly the forms that a violation needs remain, whatever the report suspected', async () => {
+  const all = Array.from('abcdefgh');
+  await fc.assert(
+    fc.asyncProperty(fc.subarray(all), fc.subarray(all), async (needed, suspected) => {
+      const trials = trialsOf((name) => needed.every((form) => name.includes(form)));
+      expect(await withFewestForms(all, [suspected], (some) => some.join(''), trials)).toBe(needed.join(''));
+    }),
+  );
 });

@@ -3,6 +3,7 @@
  * removing faults and operations one by one, which takes hundreds of runs, it tries a few simple explanations.
  */
 import type { FailureRate } from '../../record/plan.ts';
+import { minimize } from './minimize.ts';
 
 /** A test is reliable if it fails in at least `failures` of `runs` runs. */
 const RELIABLE: FailureRate = { runs: 5, failures: 4 };
@@ -59,6 +60,33 @@ export async function simplestOf<Test>(
     .flatMap(({ test, smaller, longer }) => [...smaller, test, ...longer])
     .filter(hasFailed)
     .toSorted((a, b) => chanceOf(b) - chanceOf(a))[0];
+}
+
+/**
+ * Returns a test with fewer forms of operations that fails about as often, or else the test itself. A wrong guess costs
+ * one run, and so does each step toward the result, which is then confirmed.
+ *
+ * @param likely the sets of forms that are tried first, in order
+ * @param withForms returns the test with only some of its forms
+ */
+export async function withFewestForms<Test>(
+  forms: readonly string[],
+  likely: readonly (readonly string[])[],
+  withForms: (forms: readonly string[]) => Test,
+  trials: Trials<Test>,
+): Promise<Test> {
+  const failing = [forms];
+  const fails = async (some: readonly string[]): Promise<boolean> => {
+    if (trials.rateOf(withForms(some)).runs === 0) await trials.run([withForms(some)], () => false);
+    if (trials.rateOf(withForms(some)).failures === 0) return false;
+    failing.unshift(some);
+    return true;
+  };
+  for (const some of [[], ...likely]) if (some.length < forms.length && (await fails(some))) break;
+  await minimize(failing[0] as readonly string[], fails);
+  const needed = isReliable(trials.rateOf(withForms(forms))) ? provesReliable : () => Promise.resolve(true);
+  for (const some of failing.slice(0, -1)) if (await needed(withForms(some), trials)) return withForms(some);
+  return withForms(forms);
 }
 
 /** Repeats a test until it is known whether it is reliable. */

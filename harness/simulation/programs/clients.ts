@@ -4,6 +4,7 @@
  * the nodes use the simulated network and clock, no matter which libraries they use.
  */
 import type { Call, ClientBinding, Session, StartedWorkload } from '../../client.ts';
+import { formChooser } from '../../support/choose-form.ts';
 import { HttpRequests } from '../../drive/http-requests.ts';
 import { servicesOfNodes } from '../../support/node-services.ts';
 import { resolveOwnPackages } from '../../support/resolve-packages.ts';
@@ -164,6 +165,7 @@ async function invoke(
     value: call.value,
     process: call.process,
     session: call.session,
+    form: call.form,
     answeredBy: (node: unknown) => send('answeredBy', id, String(node)),
     get signal() {
       return signalOf(id);
@@ -205,12 +207,13 @@ async function perform(
       return open(started ?? (system.clients[binding] as ClientBinding), id, ...connection);
     }
     case 'invoke': {
-      const [, id, client, f, key, process, session, tokenOrigin, ...value] = request;
+      const [, id, client, f, key, process, session, tokenOrigin, formSeed, ...value] = request;
       return invoke(id, client, f, {
         key: key ?? (undefined as never),
         process,
         session: sessionOf(session, tokenOrigin, id),
         value: unpack(value),
+        form: formChooser(settings.forms, formSeed, (name) => send('form', id, name)),
       });
     }
     case 'close': {

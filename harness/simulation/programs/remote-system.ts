@@ -9,6 +9,7 @@ import type { ClusterSpec, Member, Node } from '../../runtime.ts';
 import type { Settings, System, SystemContext } from '../../system.ts';
 import type { ProgramMachine } from './machine.ts';
 import { pack, packError, unpack, unpackError, type PackedError } from './values.ts';
+import { ClientCall } from '../../drive/operation.ts';
 import { ClientSession } from '../../drive/sessions.ts';
 
 /** The settings that the clients' program receives as its command-line argument. */
@@ -47,6 +48,7 @@ export type ToClients =
       process: number,
       session: number,
       tokenOrigin: number,
+      formSeed: number,
       ...value: unknown[],
     ]
   | readonly ['close', id: number, client: number]
@@ -58,6 +60,7 @@ export type FromClients =
   | readonly ['threw', id: number, PackedError]
   | readonly ['token', id: number, isSet: boolean]
   | readonly ['answeredBy', id: number, node: string]
+  | readonly ['form', id: number, name: string]
   | readonly ['uses', client: number, node: string]
   | readonly ['node', request: number, node: string, method: keyof Node, args: readonly unknown[]];
 
@@ -71,6 +74,7 @@ const LOCAL: ReadonlySet<string> = new Set<keyof System>([
   'minNodes',
   'workloads',
   'promises',
+  'forms',
   'swarmWorkloads',
   'intolerantOf',
   'nodeNames',
@@ -173,6 +177,7 @@ export class RemoteSystem {
           call.process,
           call.session.id,
           call.session instanceof ClientSession ? call.session.tokenOrigin : call.session.id,
+          call instanceof ClientCall ? call.formSeed : id,
           ...pack(call.value),
         ];
       }, call.signal);
@@ -217,6 +222,10 @@ export class RemoteSystem {
       }
       case 'answeredBy':
         return this.#operations.get(id)?.answeredBy(message[2]);
+      case 'form': {
+        const call = this.#operations.get(id);
+        return call instanceof ClientCall ? call.noteForm(message[2]) : undefined;
+      }
       case 'uses':
         // Read the node's `address` property, because the driver watches for that access to learn which nodes a client
         // uses.

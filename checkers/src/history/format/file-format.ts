@@ -48,8 +48,16 @@ export interface FormatOptions extends Partial<Semantics> {
   readonly onEvent?: (index: number, position: Position) => void;
 }
 
+/** The forms that a process used for an operation. See {@link HistoryEvent.forms}. */
+export interface RecordedForms {
+  readonly process: number;
+  readonly names: readonly string[];
+}
+
 export interface ReadHistory<Ops extends Operations = Operations> extends Tabulated<Ops> {
   readonly torn?: Torn;
+  /** Maps the index of each event that has forms to these forms. It is absent if no event has any. */
+  readonly forms?: ReadonlyMap<number, RecordedForms>;
   /** Maps a client's number to its name. It includes only the clients that the file identifies by name. */
   readonly clients?: ReadonlyMap<number, string>;
   /**

@@ -2,7 +2,7 @@ import { printJson } from '../../exact-json.ts';
 import type { HistoryEvent, Mark, Operations } from '../../history.ts';
 import { Encoded, type ValueEncoder } from '../values.ts';
 import { isNemesis, type Clients } from './clients.ts';
-import type { FileFormat, ReadHistory } from './file-format.ts';
+import type { FileFormat, ReadHistory, RecordedForms } from './file-format.ts';
 import { fromEvents } from './from-events.ts';
 import type { RecordedEvent, Translator, VisitEvent } from './recorded-event.ts';
 import { markOf, textOf } from './jepsen-translator.ts';
@@ -24,6 +24,8 @@ const FIELDS: readonly string[] = [
   'error',
   'session',
 ];
+/** The fields that the scanner extracts. `forms` comes last, and is only a remark, because no verdict depends on it. */
+const SCANNED = [...FIELDS, 'forms'];
 
 /**
  * This package's own format. A rejected compare-and-set is recorded as `ok` with the value `false`. A compare-and-set
@@ -33,15 +35,22 @@ export const jsonl: FileFormat = {
   matches: (beginning) => /^\s*\{\s*"[^"]*"\s*:/.test(beginning),
   takesInitial: false,
   fields: FIELDS,
-  read: (source, options) =>
-    fromEvents(
+  read(source, options) {
+    const forms = new Map<number, RecordedForms>();
+    const read = fromEvents(
       {
         each: (visit, encoder) => eachEvent(source, options.file, visit, encoder),
-        translator,
+        translator: (clients) => {
+          // The events are translated a second time if they turn out to be out of order.
+          forms.clear();
+          return translator(clients, forms);
+        },
         hasLines: true,
       },
       options,
-    ),
+    );
+    return forms.size === 0 ? read : { ...read, forms };
+  },
 };
 
 /**
@@ -72,7 +81,7 @@ function eachEvent(
   visit: VisitEvent,
   encoder?: ValueEncoder,
 ): Torn | undefined {
-  const lines = new LineScanner(source, file, 'json', FIELDS, encoder);
+  const lines = new LineScanner(source, file, 'json', SCANNED, encoder);
   /** Whether the file's events carry their own indexes, as determined from the first event. */
   let isNumbered: boolean | undefined;
   return lines.eachLine(
@@ -121,16 +130,18 @@ function eventOf(lines: LineScanner, isNumbered: boolean): RecordedEvent {
     node: values[7],
     error: values[8],
     session: values[9],
+    forms: values[10],
     otherFields: lines.otherFields,
   };
 }
 
-function translator(clients: Clients): Translator {
+function translator(clients: Clients, recordedForms: Map<number, RecordedForms>): Translator {
   return {
-    translate({ process: recorded, session, type, f, key, value, node, error }, index, time) {
+    translate({ process: recorded, session, type, f, key, value, node, error, forms }, index, time) {
       if (type === 'mark') return { ...(value as Mark), index, time };
       const process = clients.numberOf(recorded, type);
       if (process === undefined) return markOf(f as string, value, index, time);
+      if (Array.isArray(forms)) recordedForms.set(index, { process, names: forms.map(String) });
       return {
         index,
         time,

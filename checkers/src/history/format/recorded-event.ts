@@ -13,6 +13,7 @@ export interface RecordedEvent extends Position {
   readonly value: unknown;
   readonly node?: unknown;
   readonly error?: unknown;
+  readonly forms?: unknown;
   /** Whether a compare-and-set failed because the register held a different value. */
   readonly refused?: unknown;
   /** For an `assign` operation, whether the consumer starts reading its assigned logs from the beginning. */

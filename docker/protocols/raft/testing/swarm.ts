@@ -13,6 +13,7 @@ import { kitClient, kitSystem } from '../../../../harness/kit/system.ts';
 import { bugs, type Bug } from '../bugs.ts';
 import type { StateMachineOperations } from '../../../../harness/kit/index.ts';
 import protocol from '../raft.ts';
+import { usualForm } from '../../../../harness/support/choose-form.ts';
 import { notLinearizable, type RegisterOperation } from './zones.ts';
 
 /**
@@ -86,6 +87,7 @@ export async function swarm({
         process,
         session: { id: process, token: undefined },
         answeredBy() {},
+        form: usualForm,
         signal: timeout.signal,
       };
       const value = f === 'write' ? ++written : null;

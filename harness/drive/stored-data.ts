@@ -1,0 +1,57 @@
+/** Records what a system's own checks say about its stored data. See {@link System.verify}. */
+import { isViolation } from './operation-errors.ts';
+import type { DriveRequest } from './request.ts';
+import { messageOf, withTimeout } from './timeout.ts';
+
+const CHECK = 'stored data';
+/** How long the final check may take, including its repetitions, in milliseconds. */
+const VERIFY_MS = 60_000;
+const RETRY_MS = 1000;
+
+type Request = Pick<DriveRequest, 'plan' | 'faults' | 'recorder'>;
+
+/** Returns whether the test damages files on purpose, in which case a node's stored data may well be wrong. */
+const damagesFiles = ({ plan, faults }: Request): boolean =>
+  faults.some(
+    ({ name, outsideFaultModel }) => outsideFaultModel && plan.faults.some(({ fault }) => fault === name),
+  );
+
+/**
+ * Records an error as a violation if it is a {@link Violation}, and returns whether it did so.
+ *
+ * @param when a phrase such as `after the final reads`
+ */
+export function recordWrongData(request: Request, error: unknown, when: string): boolean {
+  if (!isViolation(error) || damagesFiles(request)) return false;
+  request.recorder.annotate('violation', `${when}, the stored data was wrong: ${messageOf(error)}`, {
+    details: { check: CHECK, kind: 'wrong stored data' },
+  });
+  return true;
+}
+
+/** Calls {@link System.verify} until it has a result or the time is up, and records the outcome. */
+export async function verifyStoredData(request: DriveRequest): Promise<void> {
+  const { system, cluster, settings, workload, time, signal, recorder } = request;
+  if (system.verify === undefined || damagesFiles(request)) return;
+  const end = time.now() + VERIFY_MS * 1e6;
+  while (!signal.aborted) {
+    try {
+      const checked = await withTimeout(
+        time,
+        Math.max(RETRY_MS, (end - time.now()) / 1e6),
+        signal,
+        async (limit) => system.verify?.(cluster.nodes, { settings, time, signal: limit }, workload.name),
+      );
+      // A system that had nothing to check should not appear to have passed a check.
+      if (checked) recorder.annotate('checked', CHECK, { details: { valid: true, facts: { checked } } });
+      return;
+    } catch (error) {
+      if (signal.aborted || recordWrongData(request, error, 'after the final reads')) return;
+      if (time.now() + RETRY_MS * 1e6 >= end)
+        return void recorder.annotate('checked', CHECK, {
+          details: { reason: `the stored data could not be checked: ${messageOf(error)}` },
+        });
+    }
+    await time.sleep(RETRY_MS, signal).catch(() => {});
+  }
+}
