@@ -30,6 +30,11 @@ const waiting = {
  * These tests need only CPU time, but take seconds because they perform whole simulated runs or try many random cases.
  */
 const slow = ['**/*.slow.test.ts'];
+/**
+ * The slow tests of the catalog of mistakes, the protocols and the scenarios. They run in virtual time, so their results
+ * do not depend on the speed of the machine, and they can use the CPU time that the tests on real nodes leave over.
+ */
+const simulated = ['{test/catalog,docker/protocols,docker/products/local-first,nemesis}/**/*.slow.test.ts'];
 const never = ['**/node_modules/**', '**/dist/**', 'results/**'];
 
 const resolve = { conditions: ['@labrys/source', 'node', 'module'] };
@@ -39,6 +44,12 @@ const project = (name: string, include: string[], exclude: string[], options: ob
   test: {
     name,
     setupFiles: ['test/property-seed.ts'],
+    tags: [
+      {
+        name: 'exhaustive',
+        description: 'A long test that `npm test` runs only if it is given the word `exhaustive`.',
+      },
+    ],
     include,
     exclude: [...never, ...exclude],
     // With the default timeout of one second, every poll would really be testing the speed of the machine.
@@ -55,14 +66,25 @@ const computing = {
   maxWorkers: availableParallelism(),
 };
 
-export const unit = project('unit', ['**/*.test.ts'], [...slow, ...Object.values(waiting).flat()], computing);
+// With these settings, Node loads the sources itself, because the code that Vite generates takes longer to load and run.
+// The part `slow` cannot use them, because some of its files also run on Node 22, which lacks `using` declarations.
+const native = {
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  execArgv: ['--conditions=@labrys/source'],
+};
+
+export const unit = project('unit', ['**/*.test.ts'], [...slow, ...Object.values(waiting).flat()], {
+  ...computing,
+  ...native,
+});
 
 export default defineConfig({
   test: {
     sequence: { sequencer: LongestFirst },
     projects: [
       unit,
-      project('slow', slow, [], computing),
+      project('slow', slow, simulated, computing),
+      project('simulated', simulated, [], { ...computing, ...native, testTimeout: 1_200_000 }),
       ...Object.entries(waiting).map(([name, include]) =>
         project(name, include, name === 'local' ? alone : [], {
           testTimeout: 120_000,

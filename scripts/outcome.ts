@@ -24,6 +24,7 @@ interface Report {
       readonly status: string;
       readonly title: string;
       readonly ancestorTitles: readonly string[];
+      readonly tags?: readonly string[];
       readonly failureMessages?: readonly string[];
     }[];
   }[];
@@ -44,12 +45,12 @@ export function outcomeOf(step: string, file: string, status: number | null): Ou
   const { testResults } = JSON.parse(readFileSync(file, 'utf8')) as Report;
   for (const { name, status: fileStatus, message, assertionResults } of testResults) {
     const path = relative(process.cwd(), name);
-    for (const { status: testStatus, title, ancestorTitles, failureMessages } of assertionResults) {
+    for (const { status: testStatus, title, ancestorTitles, tags, failureMessages } of assertionResults) {
       const test = [...ancestorTitles, title].join(' > ');
       if (testStatus === 'passed') passed++;
       else if (testStatus === 'failed') failed.push(`${path}: ${test}${beginning(failureMessages?.[0])}`);
       // The name of a skipped test includes the reason: `etcd on docker (skipped: no engine answers)`.
-      else skipped.push(/skipped: ([^)]*)/.exec(test)?.[1] ?? `no reason given: ${test}`);
+      else skipped.push(/skipped: ([^)]*)/.exec(test)?.[1] ?? otherReason(test, tags));
     }
     // If the file failed but none of its tests did, it could not be loaded or one of its hooks failed.
     if (fileStatus === 'failed' && !assertionResults.some((test) => test.status === 'failed'))
@@ -62,6 +63,12 @@ export function outcomeOf(step: string, file: string, status: number | null): Ou
     seconds: (endTime - startTime) / 1000,
   }));
   return { passed, failed, skipped, files };
+}
+
+function otherReason(test: string, tags: readonly string[] = []): string {
+  return tags.includes('exhaustive')
+    ? 'too long for every run; `npm test -- all exhaustive` includes it'
+    : `no reason given: ${test}`;
 }
 
 function beginning(error = ''): string {

@@ -15,9 +15,9 @@ const RUNNER = [
 
 /**
  * Runs a copy of the test runner and its settings, as CI does, on two tests: one that passes and one with the given
- * body.
+ * body and tags. `words` are further arguments of the runner.
  */
-function runWith(body: string) {
+function runWith(body: string, tags: readonly string[] = [], ...words: readonly string[]) {
   using project = mkdtempDisposableSync(join(tmpdir(), 'labrys-runner-'));
   const at = (path: string): string => join(project.path, path);
   for (const file of RUNNER) cpSync(join(root, file), at(file));
@@ -31,10 +31,10 @@ function runWith(body: string) {
      import { tmpdir } from 'node:os';
      import { test } from 'vitest';
      test('passes', () => {});
-     test('other', () => { ${body} });`,
+     test('other', ${JSON.stringify({ tags })}, () => { ${body} });`,
   );
   mkdirSync(at('tmp'));
-  const { status, stdout } = spawnSync(process.execPath, [at('scripts/test.ts'), 'unit'], {
+  const { status, stdout } = spawnSync(process.execPath, [at('scripts/test.ts'), 'unit', ...words], {
     env: { PATH: process.env['PATH'], CI: 'true', TMPDIR: at('tmp') },
     encoding: 'utf8',
   });
@@ -60,4 +60,14 @@ test('the temporary files of other programs are only removed', () => {
     end: '2 passed, 0 failed, 0 skipped',
     left: [],
   });
+});
+
+test('an exhaustive test runs only on request, and the summary says how to run it', () => {
+  const fails = `throw new Error('it ran');`;
+  expect(runWith(fails, ['exhaustive'])).toMatchObject({
+    status: 0,
+    end: '1 passed, 0 failed, 1 skipped',
+    stdout: expect.stringMatching(/1 × .*`npm test -- all exhaustive`/),
+  });
+  expect(runWith(fails, ['exhaustive'], 'exhaustive').end).toBe('1 passed, 1 failed, 0 skipped');
 });

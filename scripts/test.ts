@@ -1,17 +1,19 @@
 /**
  * Runs the tests.
  *
- *     npm test                    the checks, the unit tests and one run on real nodes
- *     npm test -- all             everything, as CI does
- *     npm test -- unit docker     some parts
+ *     npm test                      types, formatting, one run on real nodes and the unit tests
+ *     npm test -- all               all parts, as CI does
+ *     npm test -- all exhaustive    all parts, including the long tests that have the tag `exhaustive`
+ *     npm test -- unit docker       some parts
  *
- * The parts run one after another, so that CPU-intensive tests do not make real nodes miss their deadlines. Nothing is
- * retried, so a test that fails once fails the whole run. The summary at the end shows what was skipped, how long each
- * part and the slowest files took, what failed, and how many tests passed.
+ * The parts run one after another, so that CPU-intensive tests do not make real nodes miss their deadlines. Only parts
+ * that have no deadlines of their own run in the background, at a low priority. Nothing is retried, so a test that
+ * fails once fails the whole run. The summary at the end shows what was skipped, how long each part and the slowest
+ * files took, what failed, and how many tests passed.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempDisposableSync, readdirSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { outcomeOf, type Outcome } from './outcome.ts';
@@ -27,6 +29,13 @@ interface Part {
   readonly kind: 'vitest' | 'check' | 'preparation';
 }
 
+/** Two series of parts that run at the same time. The next stage begins when both have ended. */
+interface Stage {
+  readonly foreground: readonly Part[];
+  /** These parts run at a low priority, in the CPU time that the others leave over while they wait for real nodes. */
+  readonly background: readonly Part[];
+}
+
 interface Finished extends Outcome {
   readonly name: string;
   readonly seconds: number;
@@ -39,7 +48,11 @@ const canEnter = spawnSync(process.execPath, [...inside, 'true'], { stdio: 'igno
 const inNamespaces = canEnter ? [process.execPath, ...inside] : [];
 /** Without a Kubernetes cluster, all tests in the `kubernetes` part would be skipped. */
 const hasCluster = Boolean(process.env['KUBECONFIG'] || process.env['LABRYS_TEST_CLUSTER']);
-const asked = process.argv.length > 2 ? process.argv.slice(2) : ['check', 'unit', 'smoke'];
+const isExhaustive = process.argv.includes('exhaustive');
+const given = process.argv.slice(2).filter((word) => word !== 'exhaustive');
+const asked = given.length > 0 ? given : ['types', 'format', 'smoke', 'unit'];
+/** The percentage of their usual cases that the property tests try, if they observe `FC_RUNS`. */
+const percentOfCases = given.length > 0 || isExhaustive ? '30' : '10';
 const isAll = asked.includes('all');
 
 const check = (name: string): Part => ({
@@ -47,17 +60,20 @@ const check = (name: string): Part => ({
   argv: ['npm', 'run', '--silent', `check:${name}`],
   kind: 'check',
 });
-const project = (name: string, through: readonly string[] = [], ...filters: readonly string[]): Part => ({
+const project = (name: string, through: readonly string[] = [], ...more: readonly string[]): Part => ({
   name,
-  argv: [...through, ...vitest, '--project', name, ...filters],
+  argv: [
+    ...through,
+    ...vitest,
+    '--project',
+    name,
+    ...(isExhaustive ? [] : ['--tags-filter=!exhaustive']),
+    ...more,
+  ],
   kind: 'vitest',
 });
 
-const parts: readonly Part[] = [
-  ...['types', 'lint', 'format', 'unused'].map(check),
-  project('unit'),
-  project('smoke'),
-  project('slow'),
+const waiting: readonly Part[] = [
   project('browser'),
   project('local', inNamespaces),
   project('alone', inNamespaces),
@@ -71,6 +87,16 @@ const parts: readonly Part[] = [
   project('kubernetes', [join(root, 'test/with-cluster.sh')], ...(isAll ? ['nemesis/'] : [])),
 ];
 
+const stages: readonly Stage[] = [
+  { foreground: [project('smoke')], background: ['types', 'lint', 'format', 'unused'].map(check) },
+  { foreground: [project('unit'), project('slow')], background: [] },
+  {
+    foreground: waiting,
+    background: [project('simulated', [], `--maxWorkers=${Math.ceil(availableParallelism() / 2)}`)],
+  },
+];
+
+const parts = stages.flatMap(({ foreground, background }) => [...background, ...foreground]);
 const names = parts.filter(({ kind }) => kind !== 'preparation').map(({ name }) => name);
 const unknown = asked.filter((name) => !['all', 'check', ...names].includes(name));
 if (unknown.length > 0) {
@@ -85,14 +111,23 @@ function isAsked({ name, kind }: Part): boolean {
   return kind === 'check' && asked.includes('check');
 }
 
-// On an interrupt, stop the running part of the test suite before exiting, so that its temporary directory can be
+// On an interrupt, stop the running parts of the test suite before exiting, so that their temporary directories can be
 // removed.
 const interrupted = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => interrupted.abort());
 
 const finished: Finished[] = [];
-for (const part of parts.filter(isAsked)) if (!interrupted.signal.aborted) finished.push(await run(part));
+for (const { foreground, background } of stages)
+  await Promise.all([runInTurn(foreground), runInTurn(background.map(atLowPriority))]);
 report();
+
+async function runInTurn(series: readonly Part[]): Promise<void> {
+  for (const part of series.filter(isAsked)) if (!interrupted.signal.aborted) finished.push(await run(part));
+}
+
+function atLowPriority(part: Part): Part {
+  return { ...part, argv: ['nice', '-n', '10', ...part.argv] };
+}
 
 /**
  * Runs one part of the test suite with its own temporary directory. The part fails if Labrys or a test leaves files
@@ -140,7 +175,7 @@ async function execute(
     stdio: ['ignore', 'pipe', 'pipe'],
     // The property tests use the same cases in every run, so that a failure can be attributed to the change being
     // tested. `npm run fuzz` generates new cases.
-    env: { FC_SEED: '1', FC_RUNS: '30', ...process.env, TMPDIR: temporaryFolder },
+    env: { FC_SEED: '1', FC_RUNS: percentOfCases, ...process.env, TMPDIR: temporaryFolder },
     signal: interrupted.signal,
   });
   const lines: string[] = [];
@@ -174,7 +209,7 @@ function report(): void {
     console.log(`  ${length} × ${reason}`);
   const left = names.filter((name) => !finished.some((part) => part.name === name));
   if (left.length > 0) console.log(`\nLeft out: ${left.join(', ')}.`);
-  if (left.length > 0 && !isAll) console.log('`npm test -- all` runs everything.');
+  if (left.length > 0 && !isAll) console.log('`npm test -- all` runs all parts.');
   if (left.includes('kubernetes') && !hasCluster)
     console.log('`kubernetes` needs a cluster: neither KUBECONFIG nor LABRYS_TEST_CLUSTER is set.');
   // Print the failures again at the end, because some readers see only the end of a long log.

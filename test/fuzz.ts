@@ -44,6 +44,8 @@ const vitest = spawn(
     'unit',
     '--project',
     'slow',
+    '--project',
+    'simulated',
     '--testTimeout',
     '7200000',
     ...(paths.length > 0 ? paths : ['checkers', 'test/formats']),

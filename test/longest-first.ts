@@ -6,13 +6,18 @@ import { BaseSequencer, type TestSpecification } from 'vitest/node';
  */
 const LONG = [
   'test/catalog/catalog.slow.test.ts',
+  'test/catalog/applications.slow.test.ts',
   'docker/protocols/seeded-bugs.slow.test.ts',
   'docker/products/products.local.test.ts',
   'docker/products/products.docker.test.ts',
   'nemesis/faults.docker.test.ts',
+  'harness/simulation/programs/programs.e2e.test.ts',
+  'test/integration/package.e2e.test.ts',
   'test/integration/fresh-clone.e2e.test.ts',
+  'test/integration/shrink.e2e.test.ts',
   'test/integration/bad-luck.e2e.test.ts',
   'test/integration/bad-input.slow.test.ts',
+  'test/integration/nightly.slow.test.ts',
 ];
 
 /** Starts the slowest test files first, so that none of them is left running alone at the end. */

@@ -27,29 +27,37 @@ import { zookeeperConformance } from './zookeeper/testing/conformance.ts';
 /** We skip the tests that do not depend on the runtime, because they already run on local nodes. */
 const thorough = false;
 
-describeProducts(dockerRuntime, (await findTestEnvironment()).unless, [
-  // Few machines have these three products installed, so their full suites usually run here.
-  ['galera', (on) => galeraConformance(on, { thorough: !has(PROVIDER) })],
-  ['consul', (on) => consulConformance(on, { thorough: !has('consul') })],
-  ['valkey', (on) => sentinelConformance(valkey, on, { thorough: !has('valkey-server') })],
-  ['postgresql', (on) => postgresqlConformance(on, { thorough })],
-  ['etcd', etcdConformance],
-  ['redis', (on) => sentinelConformance(redis, on)],
-  ['nats', natsConformance],
-  ['rabbitmq', (on) => rabbitmqConformance(on, { size: 1 })],
-  ['zookeeper', (on) => zookeeperConformance(on, { thorough })],
-  // The image is built from the `mongod` that is installed on this machine.
-  ['mongodb', (on) => mongodbConformance(on, { thorough }), needs('mongod')],
-  ['ovsdb', (on) => ovsdbConformance(on, { thorough })],
-  ['serf', serfConformance],
-  // Loro is tested in Docker because its image must include a WebAssembly file.
-  ['loro', libraryConformance(loro)],
-  ['memcached', memcachedConformance],
-  // These suites run late, so that they can reuse the PostgreSQL, MariaDB and Redis images that earlier suites have
-  // built.
-  ['patroni', (on) => patroniConformance(on, { thorough })],
-  ['mariadb-replicas', (on) => replicasConformance(mariadbReplicas, on)],
-  ['redis-cluster', (on) => redisClusterConformance(on, { thorough })],
-  // We test only this lock service here. The images of the others are already covered by their own products' tests.
-  ['locks by unique-index', (on) => locksConformance(on, 'unique-index', { size: 2 })],
-]);
+/** These products also run on local nodes, so their suites here add only a test of their images. */
+const exhaustive = ['nats', 'rabbitmq', 'zookeeper', 'mongodb', 'ovsdb', 'serf', 'patroni', 'redis-cluster'];
+
+describeProducts(
+  dockerRuntime,
+  (await findTestEnvironment()).unless,
+  [
+    // Few machines have these three products installed, so their full suites usually run here.
+    ['galera', (on) => galeraConformance(on, { thorough: !has(PROVIDER) })],
+    ['consul', (on) => consulConformance(on, { thorough: !has('consul') })],
+    ['valkey', (on) => sentinelConformance(valkey, on, { thorough: !has('valkey-server') })],
+    ['postgresql', (on) => postgresqlConformance(on, { thorough })],
+    ['etcd', etcdConformance],
+    ['redis', (on) => sentinelConformance(redis, on)],
+    ['nats', natsConformance],
+    ['rabbitmq', (on) => rabbitmqConformance(on, { size: 1 })],
+    ['zookeeper', (on) => zookeeperConformance(on, { thorough })],
+    // The image is built from the `mongod` that is installed on this machine.
+    ['mongodb', (on) => mongodbConformance(on, { thorough }), needs('mongod')],
+    ['ovsdb', (on) => ovsdbConformance(on, { thorough })],
+    ['serf', serfConformance],
+    // Loro is tested in Docker because its image must include a WebAssembly file.
+    ['loro', libraryConformance(loro)],
+    ['memcached', memcachedConformance],
+    // These suites run late, so that they can reuse the PostgreSQL, MariaDB and Redis images that earlier suites have
+    // built.
+    ['patroni', (on) => patroniConformance(on, { thorough })],
+    ['mariadb-replicas', (on) => replicasConformance(mariadbReplicas, on)],
+    ['redis-cluster', (on) => redisClusterConformance(on, { thorough })],
+    // We test only this lock service here. The images of the others are already covered by their own products' tests.
+    ['locks by unique-index', (on) => locksConformance(on, 'unique-index', { size: 2 })],
+  ],
+  exhaustive,
+);

@@ -35,12 +35,17 @@ describe.skipIf(noChromium)(`WCAG A and AA, by axe${unlessChromium}`, () => {
     await results[Symbol.asyncDispose]();
   });
 
-  test.each(sampleNames)('%s, light and dark', async (name) => {
-    await using folder = await writeRun(sampleRuns[name]());
-    await cp(folder.path, join(results.path, name), { recursive: true });
-    const phone = ['staleRead', 'longFork', 'pass'].includes(name);
-    expect(await findings(await renderRun(folder.path), phone ? [1440, 390] : [1440])).toEqual([]);
-  });
+  for (const name of sampleNames)
+    test(
+      `${name}, light and dark`,
+      { tags: ['staleRead', 'pass'].includes(name) ? [] : ['exhaustive'] },
+      async () => {
+        await using folder = await writeRun(sampleRuns[name]());
+        await cp(folder.path, join(results.path, name), { recursive: true });
+        const phone = ['staleRead', 'longFork', 'pass'].includes(name);
+        expect(await findings(await renderRun(folder.path), phone ? [1440, 390] : [1440])).toEqual([]);
+      },
+    );
 
   test('the results page', async () => {
     addToTrend(results.path, ...madeNights(10, 4));

@@ -95,6 +95,7 @@ test(
         },
       ),
       {
+        numRuns: Number(process.env['FC_RUNS'] ?? 100),
         endOnFailure: true,
         examples: [
           [['raft', {}], 'none', 1, false],

@@ -7,7 +7,7 @@ import { expect, test } from 'vitest';
 import { sourceOf } from './resolve-packages.ts';
 
 test('a TypeScript file may import the compiled name of another one', () => {
-  const importer = import.meta.url;
+  const importer = pathToFileURL(import.meta.filename).href;
   expect(sourceOf('./resolve-packages.js', importer)).toBe('./resolve-packages.ts');
   expect(sourceOf('./resolve-packages.ts', importer)).toBe('./resolve-packages.ts');
   expect(sourceOf('../cli/bin.js', importer)).toBe('../cli/bin.js');

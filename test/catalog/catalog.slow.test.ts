@@ -18,7 +18,7 @@ const groups = [
   ),
 ].filter(([, cells]) => cells.length > 0);
 
-test.for(groups)('every cell has its expected result: %s', { timeout: 300_000 }, async ([, cells]) => {
+test.for(groups)('every cell has its expected result: %s', async ([, cells]) => {
   const problems: string[] = [];
   for (const cell of cells) problems.push(...(await problemsOf(cell)));
   expect(problems).toEqual([]);

@@ -105,8 +105,10 @@ export function cellsOfOtherModels({ name: workload, models }: AnyWorkload): Cel
   const others = models?.refutes.filter(
     (model) => !ROWS.some((row) => row.workload === workload && row.model === model),
   );
+  // Small tables keep the checker of predicates fast.
+  const cheaper = workload === 'predicates' ? { perKey: 10 } : undefined;
   return (others ?? []).flatMap((model): Cell[] => {
-    const usual = { row: { workload, model }, timing: 'always', variant: 'plain' } as const;
+    const usual = { row: { workload, model, cheaper }, timing: 'always', variant: 'plain' } as const;
     return [
       { ...usual, name: 'apart, always', mistakes: ['apart'], expected: 'no pass' },
       { ...usual, name: 'forget, always', mistakes: ['forget'], expected: 'no pass' },

@@ -26,7 +26,7 @@ async function optionsOf({ name, options, verdict }: Trouble) {
   return expect.unreachable('no swarm had a single test with the trouble');
 }
 
-test.for(TROUBLES)('$name is $verdict: $about', { timeout: 120_000 }, async (row) => {
+test.for(TROUBLES)('$name is $verdict: $about', async (row) => {
   const { result } = await runTest(await prepare(system, await optionsOf(row)), { needsMap: false });
   expect(result.verdict, result.sentence).toBe(row.verdict);
   expect(result.sentence).toMatch(row.says ?? '');

@@ -46,6 +46,7 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, '--client'), () => {
   const noRedis = lacking('redis-server', 'python3');
   test.skipIf(noRedis)(
     unless(noRedis, 'the example for queues finds a dequeue that is not atomic'),
+    { tags: 'exhaustive' },
     async () => {
       const shared = 'test/clients/one-redis.ts -w queue --clients 4 --rate 1000 --time 3s --client'.split(
         ' ',
@@ -59,6 +60,7 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, '--client'), () => {
   const noGo = lacking('go');
   test.skipIf(noGo)(
     unless(noGo, 'the example in Go is causally consistent only with its tokens'),
+    { tags: 'exhaustive', timeout: 300_000 },
     async () => {
       using folder = scratch();
       const program = join(folder.path, 'replicas');
@@ -70,7 +72,6 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, '--client'), () => {
       expect(await run(...shared, '--option', 'tokens=off')).toMatchObject({ code: 1 });
       expect(footprint(folder.path).filter((line) => line.startsWith('process'))).toEqual([]);
     },
-    300_000,
   );
 
   test('a program that crashes, hangs or prints rubbish causes no violation, and its last output is shown', async () => {

@@ -54,23 +54,27 @@ line = b'${assertion('the library works', true)}'
 ctypes.CDLL("/usr/lib/libvoidstar.so").fuzz_json_data(line, ctypes.c_size_t(len(line)))`;
 
 describe.skipIf(missing)(unless(missing, 'an application in a compose file'), { timeout: 900_000 }, () => {
-  test('the example shop passes, and one command finds each of its bugs', async () => {
-    const command = [join(SHOP, 'system.ts'), '--nemesis', 'swarm', '--time', '12s'];
-    // This run goes first and alone, because it builds the images.
-    const correct = await resultOf(command);
-    expect(correct.verdict, correct.sentence).toBe('pass');
-    const bugs = ['no-idempotency-key', 'no-sweep', 'check-then-insert'];
-    const results = await Promise.all(bugs.map((BUG) => resultOf(command, { BUG })));
-    // A swarm interrupts the worker several times, so an order may be charged more than twice.
-    expect(results.map(({ sentence }) => sentence)).toEqual(
-      ['[2-9]', '0', '[2-9]'].map(
-        (charges) =>
-          expect.stringMatching(
-            `^“each order is charged exactly once” did not hold .* expected 1, but got ${charges}`,
-          ) as string,
-      ),
-    );
-  });
+  test(
+    'the example shop passes, and one command finds each of its bugs',
+    { tags: 'exhaustive' },
+    async () => {
+      const command = [join(SHOP, 'system.ts'), '--nemesis', 'swarm', '--time', '12s'];
+      // This run goes first and alone, because it builds the images.
+      const correct = await resultOf(command);
+      expect(correct.verdict, correct.sentence).toBe('pass');
+      const bugs = ['no-idempotency-key', 'no-sweep', 'check-then-insert'];
+      const results = await Promise.all(bugs.map((BUG) => resultOf(command, { BUG })));
+      // A swarm interrupts the worker several times, so an order may be charged more than twice.
+      expect(results.map(({ sentence }) => sentence)).toEqual(
+        ['[2-9]', '0', '[2-9]'].map(
+          (charges) =>
+            expect.stringMatching(
+              `^“each order is charged exactly once” did not hold .* expected 1, but got ${charges}`,
+            ) as string,
+        ),
+      );
+    },
+  );
 
   test('`init` recognizes the shop as an application', async () => {
     using folder = scratch();

@@ -84,7 +84,7 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'when a run is cut short'), (
     }
   });
 
-  test('`labrys clean` removes the runs of a killed `labrys shrink`', async () => {
+  test('`labrys clean` removes the runs of a killed `labrys shrink`', { tags: 'exhaustive' }, async () => {
     using results = scratch();
     using temporary = scratch();
     const before = footprint(temporary.path);

@@ -93,7 +93,8 @@ describe.skipIf(missing)(unless(missing, 'an included client on a compose file')
     const lacks = program && !installed ? `there is no ${program} from conda-forge` : undefined;
     test.skipIf(lacks)(
       unless(lacks, `${client} logs in, writes and reads`),
-      { timeout: 900_000 },
+      // MySQL takes as long to create its data directory as the other tests take together.
+      { timeout: 900_000, tags: client === 'mysql' ? ['exhaustive'] : [] },
       async () => {
         using folder = scratch();
         const source = product === undefined ? installed : await withImageOf(product);

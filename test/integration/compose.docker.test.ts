@@ -176,7 +176,7 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
 
   test(
     'a service is upgraded by a variable, and keeps its anonymous volume and its restart policy',
-    { timeout: 300_000 },
+    { tags: 'exhaustive', timeout: 300_000 },
     async () => {
       using folder = scratch();
       const db = {

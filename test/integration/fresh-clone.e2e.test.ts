@@ -35,7 +35,7 @@ const unavailable = !['linux-x64', 'linux-arm64'].includes(platform)
 const TIMEOUT_MS = 300_000;
 
 /** These tests detect changes in the newest npm that would break a fresh clone. */
-describe.skipIf(unavailable)(unless(unavailable, 'a fresh clone'), () => {
+describe.skipIf(unavailable)(unless(unavailable, 'a fresh clone'), { tags: 'exhaustive' }, () => {
   let clone: string;
   let user: User;
   beforeAll(() => {

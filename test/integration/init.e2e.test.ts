@@ -67,19 +67,23 @@ test(
   },
 );
 
-test('without its bug, a template passes a swarm and a nightly run', { timeout: 600_000 }, async () => {
-  using folder = scratch();
-  const results = ['--results', join(folder.path, 'results')];
-  const lines: string[] = [];
-  for (const kind of ['http', 'kit']) {
-    const { stdout } = await labrysInProcess('init', kind, '--to', join(folder.path, kind), '--json');
-    const [, , , system = '', ...options] = (JSON.parse(stdout) as Written).passes.split(' ');
-    const swarm = ['--runtime', 'sim', '--nemesis', 'swarm', '--time', '10s', '--seed', '1'];
-    const searched = await labrys('test', system, ...swarm, ...results);
-    expect(searched.code, searched.stdout + searched.stderr).toBe(0);
-    lines.push([system, ...options, '--time', '5s'].join(' '));
-  }
-  // A nightly run also enables the outage check, which kills each node.
-  const night = await labrys('nightly', ...lines, ...results);
-  expect(night.code, night.stdout + night.stderr).toBe(0);
-});
+test(
+  'without its bug, a template passes a swarm and a nightly run',
+  { tags: 'exhaustive', timeout: 600_000 },
+  async () => {
+    using folder = scratch();
+    const results = ['--results', join(folder.path, 'results')];
+    const lines: string[] = [];
+    for (const kind of ['http', 'kit']) {
+      const { stdout } = await labrysInProcess('init', kind, '--to', join(folder.path, kind), '--json');
+      const [, , , system = '', ...options] = (JSON.parse(stdout) as Written).passes.split(' ');
+      const swarm = ['--runtime', 'sim', '--nemesis', 'swarm', '--time', '10s', '--seed', '1'];
+      const searched = await labrys('test', system, ...swarm, ...results);
+      expect(searched.code, searched.stdout + searched.stderr).toBe(0);
+      lines.push([system, ...options, '--time', '5s'].join(' '));
+    }
+    // A nightly run also enables the outage check, which kills each node.
+    const night = await labrys('nightly', ...lines, ...results);
+    expect(night.code, night.stdout + night.stderr).toBe(0);
+  },
+);

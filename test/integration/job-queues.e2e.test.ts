@@ -23,15 +23,16 @@ async function run(words: string) {
 describe.skipIf(noNamespaces !== undefined || missing !== '')(
   unless(noNamespaces, `job queues${missing}`),
   () => {
-    test.each([
-      'bullmq',
-      'bullmq --option store=postgresql',
-      'pg-boss --with batchOrder=false --with cancel=0 --with keyed=0.2',
-      'graphile-worker --with keyed=0',
-    ])('%s passes', async (system) => {
-      const { code, stdout } = await run(`${system} --time 4s`);
-      expect({ code, stdout }).toMatchObject({ code: 0 });
-    });
+    for (const [system, ...tags] of [
+      ['bullmq'],
+      ['bullmq --option store=postgresql', 'exhaustive'],
+      ['pg-boss --with batchOrder=false --with cancel=0 --with keyed=0.2'],
+      ['graphile-worker --with keyed=0', 'exhaustive'],
+    ])
+      test(`${system} passes`, { tags }, async () => {
+        const { code, stdout } = await run(`${system} --time 4s`);
+        expect({ code, stdout }).toMatchObject({ code: 0 });
+      });
 
     test('a client program and a worker in other languages show the lifecycle of a job that starts early', async () => {
       const { code, stdout, page } = await run(

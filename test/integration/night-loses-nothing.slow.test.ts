@@ -203,24 +203,29 @@ describe('a nightly run never loses a violation', () => {
     expect(last.code).toBe(1);
   }, 300_000);
 
-  test('stopped at a hundred random moments and more, every report that exists has every recorded violation', async () => {
-    using folder = scratch();
-    const { path } = folder;
-    setUp(path);
-    const tests = [101, 102].map((number) => `${lonely(path, number)} --seed 1`);
-    const night = start(['nightly', correct, ...tests, ...options(path)]);
-    const random = seeded(1);
-    let [moments, isOver] = [0, false];
-    void night.finished.then(() => (isOver = true));
-    for (; !isOver; moments++) {
-      whileStopped(night.process.pid as number, () => expectAgreement(path));
-      await new Promise((resolve) => setTimeout(resolve, random.below(40)));
-    }
-    expect([moments >= 100, violations(path)['junit.xml']]).toEqual([true, [101, 102]]);
-  }, 300_000);
+  test(
+    'stopped at a hundred random moments and more, every report that exists has every recorded violation',
+    { tags: 'exhaustive', timeout: 300_000 },
+    async () => {
+      using folder = scratch();
+      const { path } = folder;
+      setUp(path);
+      const tests = [101, 102].map((number) => `${lonely(path, number)} --seed 1`);
+      const night = start(['nightly', correct, ...tests, ...options(path)]);
+      const random = seeded(1);
+      let [moments, isOver] = [0, false];
+      void night.finished.then(() => (isOver = true));
+      for (; !isOver; moments++) {
+        whileStopped(night.process.pid as number, () => expectAgreement(path));
+        await new Promise((resolve) => setTimeout(resolve, random.below(40)));
+      }
+      expect([moments >= 100, violations(path)['junit.xml']]).toEqual([true, [101, 102]]);
+    },
+  );
 
   test(
     `killed at ${KILLS} random moments, with its test or alone: so has every report that is left`,
+    { tags: 'exhaustive', timeout: KILLS * 100_000 },
     async () => {
       /** Starts a nightly run, kills it after `ms` milliseconds, and returns its exit code. */
       async function nightKilledAfter(ms: number, kill: (pid: number) => void): Promise<number | null> {
@@ -250,7 +255,6 @@ describe('a nightly run never loses a violation', () => {
           part % 2 ? killNight : killAll,
         );
     },
-    KILLS * 100_000,
   );
 
   /**
@@ -321,18 +325,22 @@ describe('a nightly run never loses a violation', () => {
     expect([code, violations(path)], stderr).toEqual([1, all([101])]);
   }, 300_000);
 
-  test('two at once in one directory: each has its own exit code, and the page and junit.xml have both', async () => {
-    using folder = scratch();
-    const { path } = folder;
-    setUp(path);
-    const other = start(['nightly', correct, ...options(path, 'other.md')]);
-    const codes = [
-      (await start(['nightly', lonely(path, 101), ...options(path)], summaryIn(path)).finished).code,
-      (await other.finished).code,
-    ];
-    expect([codes, read(join(path, 'other.md')), violations(path)]).toEqual([[1, 0], '', all([101])]);
-    expect(read(join(path, 'results/junit.xml'))).toContain('tests="2" failures="1" errors="0"');
-  }, 300_000);
+  test(
+    'two at once in one directory: each has its own exit code, and the page and junit.xml have both',
+    { tags: 'exhaustive', timeout: 300_000 },
+    async () => {
+      using folder = scratch();
+      const { path } = folder;
+      setUp(path);
+      const other = start(['nightly', correct, ...options(path, 'other.md')]);
+      const codes = [
+        (await start(['nightly', lonely(path, 101), ...options(path)], summaryIn(path)).finished).code,
+        (await other.finished).code,
+      ];
+      expect([codes, read(join(path, 'other.md')), violations(path)]).toEqual([[1, 0], '', all([101])]);
+      expect(read(join(path, 'results/junit.xml'))).toContain('tests="2" failures="1" errors="0"');
+    },
+  );
 
   test.skipIf(noTmpfs)(
     unless(noTmpfs, 'with a full disk: it costs tests, and nothing that was found'),

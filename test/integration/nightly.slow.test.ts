@@ -137,35 +137,39 @@ test('when the budget ends, what hangs is killed, and the nightly run reports ex
   ]);
 }, 120_000);
 
-test('a harmless edit does not fix a violation, and removing the bug does', async () => {
-  using folder = scratch();
-  const raft = join(folder.path, 'raft');
-  cpSync(join(import.meta.dirname, '../../docker/protocols/raft'), raft, { recursive: true });
-  const edit = (file: string, from: string, to: string): void => {
-    const code = readFileSync(join(raft, file), 'utf8');
-    expect(code).toContain(from);
-    writeFileSync(join(raft, file), code.replace(from, to));
-  };
-  const line = `${raft}/system.ts --runtime sim -w register --nemesis shifting-members --time 10s --nodes 4 --rate 30 --quorum always --seed 2`;
-  const night = async (...more: string[]): Promise<string> =>
-    (
-      await start(['nightly', line, '--shrink', '0', '--results', join(folder.path, 'results'), ...more])
-        .finished
-    ).stdout;
-  const [correctCode, wrongCode] = [" && bug !== 'early-change')", ' && false)'];
+test(
+  'a harmless edit does not fix a violation, and removing the bug does',
+  { tags: 'exhaustive', timeout: 300_000 },
+  async () => {
+    using folder = scratch();
+    const raft = join(folder.path, 'raft');
+    cpSync(join(import.meta.dirname, '../../docker/protocols/raft'), raft, { recursive: true });
+    const edit = (file: string, from: string, to: string): void => {
+      const code = readFileSync(join(raft, file), 'utf8');
+      expect(code).toContain(from);
+      writeFileSync(join(raft, file), code.replace(from, to));
+    };
+    const line = `${raft}/system.ts --runtime sim -w register --nemesis shifting-members --time 10s --nodes 4 --rate 30 --quorum always --seed 2`;
+    const night = async (...more: string[]): Promise<string> =>
+      (
+        await start(['nightly', line, '--shrink', '0', '--results', join(folder.path, 'results'), ...more])
+          .finished
+      ).stdout;
+    const [correctCode, wrongCode] = [" && bug !== 'early-change')", ' && false)'];
 
-  edit('leadership.ts', correctCode, wrongCode);
-  expect(await night('--budget', '1h', '--stop-on-violation')).toMatch(/^1 new violation/);
-  edit('raft.ts', 'FIRST_ELECTION_MS = 100', 'FIRST_ELECTION_MS = 110');
-  expect(await night()).toMatch(/^No new violation, 1 unfixed violation/);
-  edit('leadership.ts', wrongCode, correctCode);
-  const last = await night();
-  expect(last).toMatch(/^1 violation fixed/);
-  const numbers = /It took (\d+) tests? to find, and has not appeared in (\d+) tests with new seeds/;
-  const [, toFind, fresh] = numbers.exec(last) ?? [];
-  expect(Number(fresh)).toBeGreaterThanOrEqual(Math.max(50, 5 * Number(toFind)));
-  expect(readFileSync(join(folder.path, 'results/index.html'), 'utf8')).toMatch(numbers);
-}, 300_000);
+    edit('leadership.ts', correctCode, wrongCode);
+    expect(await night('--budget', '1h', '--stop-on-violation')).toMatch(/^1 new violation/);
+    edit('raft.ts', 'FIRST_ELECTION_MS = 100', 'FIRST_ELECTION_MS = 110');
+    expect(await night()).toMatch(/^No new violation, 1 unfixed violation/);
+    edit('leadership.ts', wrongCode, correctCode);
+    const last = await night();
+    expect(last).toMatch(/^1 violation fixed/);
+    const numbers = /It took (\d+) tests? to find, and has not appeared in (\d+) tests with new seeds/;
+    const [, toFind, fresh] = numbers.exec(last) ?? [];
+    expect(Number(fresh)).toBeGreaterThanOrEqual(Math.max(50, 5 * Number(toFind)));
+    expect(readFileSync(join(folder.path, 'results/index.html'), 'utf8')).toMatch(numbers);
+  },
+);
 
 test('a search whose process dies could not run', async () => {
   using folder = scratch();

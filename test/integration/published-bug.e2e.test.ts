@@ -16,6 +16,7 @@ const unavailable = noNamespaces ?? (missing && `${missing} is needed to install
 
 test.skipIf(unavailable)(
   unless(unavailable, 'a swarm finds a published bug in the affected version, and the fixed version passes'),
+  { tags: 'exhaustive', timeout: 300_000 },
   async () => {
     using results = scratch();
     const outcomes: string[] = [];
@@ -38,5 +39,4 @@ test.skipIf(unavailable)(
     }
     expect(outcomes).toEqual([expect.stringMatching(/^found: /), expect.stringMatching(/^pass: /)]);
   },
-  300_000,
 );

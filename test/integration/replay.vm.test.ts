@@ -87,123 +87,163 @@ const guestsOf = (harness?: number): number[] =>
   });
 
 describe.skipIf(missing)(unless(missing, 'the runtime vm'), { timeout: 900_000 }, () => {
-  test('gives the same history and logs for a seed, from another directory and with an image that is built again', async () => {
-    const words = [
-      'test',
-      ...ETCD,
-      '--seed',
-      String(SEED),
-      '--runtime',
-      'vm',
-      '--results',
-      at('second'),
-      '--keep-data',
-      'never',
-    ];
+  test('gives the same history for a seed in a short test of one node', async () => {
+    const words = 'etcd --nodes 1 --nemesis none --time 2s --rate 20 --clients 2 --evidence basic --seed 1';
     const [first, second] = await Promise.all([
-      startTest('first', [...ETCD, '--seed', String(SEED)]).finished,
-      elsewhere(words, '', { XDG_CACHE_HOME: at('other-cache') }),
+      startTest('short', words.split(' ')).finished,
+      startTest('short-again', words.split(' '), { XDG_CACHE_HOME: at('short-cache') }).finished,
     ]);
     expect(first.code, first.stdout).toBeLessThan(3);
-    expect(second.code, second.output).toBe(first.code);
-    expect(first.stderr).toMatch(/main {2}\d+ ok/);
-    expect(resultOf('first').metrics.faultsConfirmed).toBeGreaterThan(1);
-    expect(read('first', 'nodes/n1/stderr.log')).toContain('elected leader');
-    const files = globSync('{history.jsonl,run.log,nodes/*/*}', { cwd: runIn('first') });
-    expect(files.filter((file) => read('first', file) !== read('second', file))).toEqual([]);
-    const { qemu, guestKernel, guestImage, system } = readPlan(runIn('first')).versions;
-    for (const version of [qemu, guestKernel, guestImage, system]) expect(version).toMatch(/^[\da-f]/);
+    expect(second.code, second.stdout).toBe(first.code);
+    expect(resultOf('short').metrics.ok).toBeGreaterThan(10);
+    expect(read('short-again', 'history.jsonl')).toBe(read('short', 'history.jsonl'));
   });
 
-  test.concurrent('opens a shell at the end of an operation, in which the node can be asked', async () => {
-    const { history } = readHistory(runIn('first'));
-    const last = [...history].find(({ id, f, outcome }) => id >= 20 && f === 'read' && outcome === 'ok')!;
-    const number = last.node?.slice(1);
-    const input = `grep -c . history.jsonl\nresume ${last.node}\ncurl -s 10.77.0.${number}:2379/version\n`;
-    const { code, output } = await elsewhere(['replay', runIn('first'), '--until', String(last.id)], input);
-    expect(code, output).toBe(0);
-    const [, events] = /after the same (\d+) events/.exec(output) ?? [];
-    expect(output).toMatch(
-      new RegExp(`"index":${Number(events) - 1},.*"process":${last.process},"type":"ok"`),
-    );
-    expect(output).toMatch(new RegExp(`\\b${events}\r\n`));
-    expect(output).toContain('"etcdserver"');
-  });
+  test(
+    'gives the same history and logs for a seed, from another directory and with an image that is built again',
+    { tags: 'exhaustive' },
+    async () => {
+      const words = [
+        'test',
+        ...ETCD,
+        '--seed',
+        String(SEED),
+        '--runtime',
+        'vm',
+        '--results',
+        at('second'),
+        '--keep-data',
+        'never',
+      ];
+      const [first, second] = await Promise.all([
+        startTest('first', [...ETCD, '--seed', String(SEED)]).finished,
+        elsewhere(words, '', { XDG_CACHE_HOME: at('other-cache') }),
+      ]);
+      expect(first.code, first.stdout).toBeLessThan(3);
+      expect(second.code, second.output).toBe(first.code);
+      expect(first.stderr).toMatch(/main {2}\d+ ok/);
+      expect(resultOf('first').metrics.faultsConfirmed).toBeGreaterThan(1);
+      expect(read('first', 'nodes/n1/stderr.log')).toContain('elected leader');
+      const files = globSync('{history.jsonl,run.log,nodes/*/*}', { cwd: runIn('first') });
+      expect(files.filter((file) => read('first', file) !== read('second', file))).toEqual([]);
+      const { qemu, guestKernel, guestImage, system } = readPlan(runIn('first')).versions;
+      for (const version of [qemu, guestKernel, guestImage, system]) expect(version).toMatch(/^[\da-f]/);
+    },
+  );
 
-  test.concurrent('keeps the history of a guest that is killed, and another seed starts the nodes differently', async () => {
-    const run = startTest('killed', ['etcd', '--time', '10m', '--rate', '40', '--seed', '2']);
-    await expect
-      .poll(() => runIn('killed') !== 'none' && read('killed', 'history.jsonl').length, { timeout: 600_000 })
-      .toBeGreaterThan(3000);
-    for (const pid of guestsOf(run.process.pid)) process.kill(pid, 'SIGKILL');
-    const { code, stdout } = await run.finished;
-    expect([code, resultOf('killed').verdict], stdout).toEqual([3, 'could-not-run']);
-    expect(stdout).toContain('QEMU ended with signal SIGKILL');
-    expect(resultOf('killed').metrics.ok).toBeGreaterThan(3);
-    // Compare the first lines that n1 logged in the two runs. These lines contain timestamps and precede the first
-    // operation, so they show whether the node started differently.
-    const startOf = (results: string) => read(results, 'nodes/n1/stderr.log').split('\n').slice(0, 20);
-    expect(startOf('killed')).not.toEqual(startOf('first'));
-  });
+  test.concurrent(
+    'opens a shell at the end of an operation, in which the node can be asked',
+    { tags: 'exhaustive' },
+    async () => {
+      const { history } = readHistory(runIn('first'));
+      const last = [...history].find(({ id, f, outcome }) => id >= 20 && f === 'read' && outcome === 'ok')!;
+      const number = last.node?.slice(1);
+      const input = `grep -c . history.jsonl\nresume ${last.node}\ncurl -s 10.77.0.${number}:2379/version\n`;
+      const { code, output } = await elsewhere(['replay', runIn('first'), '--until', String(last.id)], input);
+      expect(code, output).toBe(0);
+      const [, events] = /after the same (\d+) events/.exec(output) ?? [];
+      expect(output).toMatch(
+        new RegExp(`"index":${Number(events) - 1},.*"process":${last.process},"type":"ok"`),
+      );
+      expect(output).toMatch(new RegExp(`\\b${events}\r\n`));
+      expect(output).toContain('"etcdserver"');
+    },
+  );
 
-  test('names the first event in which a replay differs, and what has changed', () => {
-    cpSync(runIn('first'), at('changed/run'), { recursive: true });
-    expect(differenceOf(runIn('first'), runIn('changed'))).toEqual([]);
-    appendFileSync(at('changed/run/nodes/n2/stdout.log'), 'more\n');
-    expect(differenceOf(runIn('first'), runIn('changed')).slice(0, 3)).toEqual([
-      'The replay first differs in line 1 of nodes/n2/stdout.log:',
-      '  run     (nothing)',
-      '  replay  more',
-    ]);
-    writeFileSync(
-      at('changed/run/history.jsonl'),
-      read('first', 'history.jsonl').replace('{"index":7,"time":', '$&1'),
-      'latin1',
-    );
-    writeFileSync(
-      at('changed/run/plan.json'),
-      read('first', 'plan.json').replace('"qemu": "', '$&1'),
-      'latin1',
-    );
-    const lines = differenceOf(runIn('first'), runIn('changed'));
-    expect(lines[0]).toBe('The replay first differs in event 7:');
-    expect(lines[3]).toMatch(/^Changed since the run: QEMU was \d/);
-  });
+  test.concurrent(
+    'keeps the history of a guest that is killed, and another seed starts the nodes differently',
+    { tags: 'exhaustive' },
+    async () => {
+      const run = startTest('killed', ['etcd', '--time', '10m', '--rate', '40', '--seed', '2']);
+      await expect
+        .poll(() => runIn('killed') !== 'none' && read('killed', 'history.jsonl').length, {
+          timeout: 600_000,
+        })
+        .toBeGreaterThan(3000);
+      for (const pid of guestsOf(run.process.pid)) process.kill(pid, 'SIGKILL');
+      const { code, stdout } = await run.finished;
+      expect([code, resultOf('killed').verdict], stdout).toEqual([3, 'could-not-run']);
+      expect(stdout).toContain('QEMU ended with signal SIGKILL');
+      expect(resultOf('killed').metrics.ok).toBeGreaterThan(3);
+      // Compare the first lines that n1 logged in the two runs. These lines contain timestamps and precede the first
+      // operation, so they show whether the node started differently.
+      const startOf = (results: string) => read(results, 'nodes/n1/stderr.log').split('\n').slice(0, 20);
+      expect(startOf('killed')).not.toEqual(startOf('first'));
+    },
+  );
 
-  test.concurrent('says that a guest has run out of memory, with its last output', async () => {
-    const etcd = join(import.meta.dirname, '../../docker/products/etcd/system.ts');
-    const greedy = `import etcd from ${JSON.stringify(etcd)};
+  test(
+    'names the first event in which a replay differs, and what has changed',
+    { tags: 'exhaustive' },
+    () => {
+      cpSync(runIn('first'), at('changed/run'), { recursive: true });
+      expect(differenceOf(runIn('first'), runIn('changed'))).toEqual([]);
+      appendFileSync(at('changed/run/nodes/n2/stdout.log'), 'more\n');
+      expect(differenceOf(runIn('first'), runIn('changed')).slice(0, 3)).toEqual([
+        'The replay first differs in line 1 of nodes/n2/stdout.log:',
+        '  run     (nothing)',
+        '  replay  more',
+      ]);
+      writeFileSync(
+        at('changed/run/history.jsonl'),
+        read('first', 'history.jsonl').replace('{"index":7,"time":', '$&1'),
+        'latin1',
+      );
+      writeFileSync(
+        at('changed/run/plan.json'),
+        read('first', 'plan.json').replace('"qemu": "', '$&1'),
+        'latin1',
+      );
+      const lines = differenceOf(runIn('first'), runIn('changed'));
+      expect(lines[0]).toBe('The replay first differs in event 7:');
+      expect(lines[3]).toMatch(/^Changed since the run: QEMU was \d/);
+    },
+  );
+
+  test.concurrent(
+    'says that a guest has run out of memory, with its last output',
+    { tags: 'exhaustive' },
+    async () => {
+      const etcd = join(import.meta.dirname, '../../docker/products/etcd/system.ts');
+      const greedy = `import etcd from ${JSON.stringify(etcd)};
 export default { ...etcd, recipe: () => ({ command: ['sh', '-c', 'sleep 1; fallocate -l 700M a; perl -e "push @all, 1 x 1e7 while 1"'] }) };`;
-    mkdirSync(at('greedy'));
-    writeFileSync(at('greedy/system.mjs'), greedy);
-    const { code, stdout } = await startTest('full', [at('greedy/system.mjs'), '--nodes', '1'], {
-      LABRYS_VM_MEMORY: '1.2GB',
-    }).finished;
-    expect(code, stdout).toBe(3);
-    expect(resultOf('full').sentence).toMatch(/ran out of memory.*LABRYS_VM_MEMORY/);
-    expect(stdout).toContain('Kernel panic');
-  });
+      mkdirSync(at('greedy'));
+      writeFileSync(at('greedy/system.mjs'), greedy);
+      const { code, stdout } = await startTest('full', [at('greedy/system.mjs'), '--nodes', '1'], {
+        LABRYS_VM_MEMORY: '1.2GB',
+      }).finished;
+      expect(code, stdout).toBe(3);
+      expect(resultOf('full').sentence).toMatch(/ran out of memory.*LABRYS_VM_MEMORY/);
+      expect(stdout).toContain('Kernel panic');
+    },
+  );
 
-  test.skipIf(noEngine).concurrent(unless(noEngine, 'runs the programs of a container image'), async () => {
-    const words = [
-      'redis',
-      '--use-image',
-      '--nemesis',
-      'kill',
-      '--time',
-      '6s',
-      '--rate',
-      '20',
-      '--evidence',
-      'basic',
-      '--seed',
-      '1',
-    ];
-    const { stdout } = await startTest('image', words).finished;
-    expect(resultOf('image').metrics.ok, stdout).toBeGreaterThan(20);
-    expect(resultOf('image').metrics.faultsConfirmed).toBeGreaterThan(0);
-    expect(read('image', 'run.log')).toContain('"enter","n1"');
-  });
+  test
+    .skipIf(noEngine)
+    .concurrent(
+      unless(noEngine, 'runs the programs of a container image'),
+      { tags: 'exhaustive' },
+      async () => {
+        const words = [
+          'redis',
+          '--use-image',
+          '--nemesis',
+          'kill',
+          '--time',
+          '6s',
+          '--rate',
+          '20',
+          '--evidence',
+          'basic',
+          '--seed',
+          '1',
+        ];
+        const { stdout } = await startTest('image', words).finished;
+        expect(resultOf('image').metrics.ok, stdout).toBeGreaterThan(20);
+        expect(resultOf('image').metrics.faultsConfirmed).toBeGreaterThan(0);
+        expect(read('image', 'run.log')).toContain('"enter","n1"');
+      },
+    );
 
   test('ends with a harness that is killed, and `labrys clean` removes its files', async () => {
     for (const cache of ['cache', 'empty-cache']) {

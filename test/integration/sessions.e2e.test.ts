@@ -5,6 +5,7 @@ import { labrys, noNamespaces, scratch, unless } from './labrys.ts';
 const replicas = join(import.meta.dirname, '../../examples/replicas/system.ts');
 
 describe.each(['sim', 'local'])('read replicas on %s', (runtime) => {
+  const tags = runtime === 'local' ? ['exhaustive'] : [];
   const unavailable = runtime === 'local' ? noNamespaces : undefined;
   const run = async (...options: readonly string[]) => {
     using results = scratch();
@@ -14,6 +15,7 @@ describe.each(['sim', 'local'])('read replicas on %s', (runtime) => {
 
   test.skipIf(unavailable)(
     unless(unavailable, 'are causally consistent if sessions carry their tokens'),
+    { tags },
     async () => {
       const { code, stdout } = await run('--nemesis', 'partition');
       expect({ code, stdout }).toMatchObject({ code: 0 });
@@ -22,6 +24,7 @@ describe.each(['sim', 'local'])('read replicas on %s', (runtime) => {
 
   test.skipIf(unavailable)(
     unless(unavailable, 'do not let a session read its writes without them'),
+    { tags },
     async () => {
       const { code, stdout } = await run(
         '--nemesis',

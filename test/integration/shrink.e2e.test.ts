@@ -17,7 +17,7 @@ export default {
 describe.skipIf(noNamespaces)(unless(noNamespaces, 'a violation on real nodes'), () => {
   test(
     'is reduced to the fault that causes it, and retested until it is fixed',
-    { timeout: 900_000 },
+    { tags: 'exhaustive', timeout: 900_000 },
     async () => {
       using folder = scratch();
       const system = join(folder.path, 'system.mjs');

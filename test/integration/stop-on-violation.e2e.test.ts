@@ -65,6 +65,7 @@ test('a workload that can only be checked at the end is rejected before the test
 
 test.skipIf(noNamespaces)(
   unless(noNamespaces, 'without the option, a violation is announced and the run goes on'),
+  { tags: 'exhaustive' },
   async () => {
     using results = scratch();
     const { code, stderr } = await labrys(

@@ -7,5 +7,12 @@ import { unit } from '../../vitest.config.ts';
  */
 export default defineConfig({
   ...unit,
-  test: { ...unit.test, include: ['harness/{drive,judge,plan}/**/*.test.ts'], testTimeout: 300_000 },
+  test: {
+    ...unit.test,
+    include: ['harness/{drive,judge,plan}/**/*.test.ts'],
+    testTimeout: 300_000,
+    // Stryker's plug-in for Vitest expects Vite to load the sources.
+    experimental: { viteModuleRunner: true },
+    execArgv: [],
+  },
 });

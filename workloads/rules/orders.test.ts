@@ -147,7 +147,7 @@ test('the verdict is false if and only if no course of events explains the histo
         expect([text, valid]).toEqual([text, explicable(reports)]);
       },
     ),
-    { numRuns: runs(1500) },
+    { numRuns: Math.max(runs(1500), 450) },
   );
   expect(Math.min(...answers)).toBeGreaterThan(10);
 });

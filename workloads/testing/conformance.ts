@@ -40,6 +40,7 @@ export function workloadConformance<Ops extends Operations, Options extends obje
 ): void {
   const options: Options = { ...workload.defaults, ...overrides };
   const settings = { operations, clients: 8, lost: 0.04, reads: workload.reads };
+  const histories = new Map<number, string>();
 
   describe(`workload ${workload.name}`, () => {
     test('has a valid name and a one-line description', () => {
@@ -52,15 +53,15 @@ export function workloadConformance<Ops extends Operations, Options extends obje
     });
 
     test.each(SEEDS)('the same seed generates the same operations (%i)', (seed) => {
-      expect(run(seed)).toEqual(run(seed));
+      expect(run(seed)).toEqual(correctRun(seed));
     });
 
     test('different seeds generate different operations', () => {
-      expect(run(1)).not.toEqual(run(2));
+      expect(correctRun(1)).not.toEqual(correctRun(2));
     });
 
     test('every operation survives JSON, and its key is safe in a path', () => {
-      const text = run(1);
+      const text = correctRun(1);
       const { history } = readJsonl(text);
       expect(history.length).toBeGreaterThan(100);
       for (const key of history.keys) expect(String(key)).toMatch(/^[A-Za-z0-9][A-Za-z0-9_-]*$/);
@@ -71,7 +72,7 @@ export function workloadConformance<Ops extends Operations, Options extends obje
     });
 
     test.each(SEEDS)('a correct system passes, and all required events occur (%i)', async (seed) => {
-      const { history } = readJsonl<Ops>(run(seed));
+      const { history } = readJsonl<Ops>(correctRun(seed));
       for (const verdict of await check(history)) expect(verdict).toMatchObject({ valid: true });
       for (const [what, occurred] of Object.entries(
         workload.sometimes?.(options, { nodes: 3, clients: 5 }, models) ?? {},
@@ -84,6 +85,13 @@ export function workloadConformance<Ops extends Operations, Options extends obje
       expect((await check(history)).map(({ valid }) => valid)).toContain(false);
     });
   });
+
+  /** Returns the history of the correct object for a seed. Several tests examine it, so it is generated only once. */
+  function correctRun(seed: number): string {
+    const history = histories.get(seed) ?? run(seed);
+    histories.set(seed, history);
+    return history;
+  }
 
   /** Runs the main phase and then the final phase against the same object, and returns the history. */
   function run(seed: number, object = reference(), only?: 'final'): string {

@@ -10,16 +10,19 @@ export type Suite = readonly [name: string, tests: (runtime: Runtime) => void, u
  * The tests within a suite run sequentially. To select one suite, use a filter such as `-t 'etcd on'`.
  *
  * @param unavailable The reason for skipping all suites, or an empty string to run them.
+ * @param exhaustive The names of the suites that get the tag `exhaustive`.
  */
 export function describeProducts(
   makeRuntime: () => Runtime,
   unavailable: string,
   suites: readonly Suite[],
+  exhaustive: readonly string[] = [],
 ): void {
   for (const [name, tests, missing = ''] of suites) {
     const unless = unavailable || missing;
     const runtime = makeRuntime();
-    describe.skipIf(unless !== '')(`${name} on ${runtime.name}${unless}`, { concurrent: true }, () => {
+    const tags = exhaustive.includes(name) ? ['exhaustive'] : [];
+    describe.skipIf(unless !== '')(`${name} on ${runtime.name}${unless}`, { concurrent: true, tags }, () => {
       describe('its cluster', { concurrent: false }, () => {
         tests(runtime);
       });

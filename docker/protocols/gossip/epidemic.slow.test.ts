@@ -80,7 +80,6 @@ async function mean(n: number, options: Record<string, string>): Promise<Epidemi
 
 test.each(['push', 'pull', 'push-pull'])(
   'anti-entropy by %s reaches all nodes, in a number of rounds that grows logarithmically',
-  { timeout: 120_000 },
   async (direction) => {
     const seen = new Map<number, Epidemic>();
     for (const n of [5, 10, 25, 50, 100]) seen.set(n, await mean(n, { spread: 'anti-entropy', direction }));
@@ -96,18 +95,12 @@ test.each(['push', 'pull', 'push-pull'])(
   },
 );
 
-test(
-  'the residue of rumour mongering shrinks with k, and the number of copies grows',
-  {
-    timeout: 120_000,
-  },
-  async () => {
-    const seen = new Map<number, Epidemic>();
-    for (const k of [1, 2, 3, 4]) seen.set(k, await mean(100, { spread: 'rumours', k: String(k) }));
-    if (process.env['LABRYS_SHOW']) console.log('rumours', Object.fromEntries(seen));
-    const of = (k: number): Epidemic => seen.get(k) ?? expect.unreachable();
-    expect(of(1).residue).toBeGreaterThan(0.05);
-    expect(of(4).residue).toBeLessThan(0.02);
-    expect(of(4).copies).toBeGreaterThan(of(1).copies);
-  },
-);
+test('the residue of rumour mongering shrinks with k, and the number of copies grows', async () => {
+  const seen = new Map<number, Epidemic>();
+  for (const k of [1, 2, 3, 4]) seen.set(k, await mean(100, { spread: 'rumours', k: String(k) }));
+  if (process.env['LABRYS_SHOW']) console.log('rumours', Object.fromEntries(seen));
+  const of = (k: number): Epidemic => seen.get(k) ?? expect.unreachable();
+  expect(of(1).residue).toBeGreaterThan(0.05);
+  expect(of(4).residue).toBeLessThan(0.02);
+  expect(of(4).copies).toBeGreaterThan(of(1).copies);
+});

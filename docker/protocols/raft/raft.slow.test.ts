@@ -84,7 +84,7 @@ test('a server that was added again, and so forgot its term, causes no false pos
     with: { keys: '2', perKey: '60', read: '5', cas: '0' },
   };
   expect((await simulatedTrial('raft', trial, 593_008)).violations).toEqual([]);
-}, 120_000);
+});
 
 test('unknown bugs and invalid options are rejected with an error message', () => {
   expect(() => protocol({ options: {}, bug: 'off-by-one' })).toThrow('raft has no bug off-by-one');

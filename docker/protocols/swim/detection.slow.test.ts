@@ -87,26 +87,22 @@ async function mean(n: number, loss: number, seeds: readonly number[]): Promise<
   };
 }
 
-test(
-  'all members detect a crash, and the load per node does not grow with the group',
-  { timeout: 120_000 },
-  async () => {
-    const results = new Map<number, GroupResult>();
-    for (const n of [5, 10, 25, 50]) results.set(n, await mean(n, 0, [1, 2, 3]));
-    if (process.env['LABRYS_SHOW']) console.log(Object.fromEntries(results));
-    for (const [n, { firstMs, lastMs, load, wrong }] of results) {
-      // By §3.1 of the SWIM paper, a member is pinged within a few periods, regardless of N. By §4.3, all other members
-      // ping it within two rounds.
-      expect(firstMs).toBeLessThan(SUSPECT_MS + 6 * PERIOD_MS);
-      expect(lastMs).toBeLessThan(SUSPECT_MS + 2 * n * PERIOD_MS + 2_000);
-      expect(load).toBeGreaterThan(1.5);
-      expect(load).toBeLessThan(2.6);
-      expect(wrong).toBe(0);
-    }
-  },
-);
+test('all members detect a crash, and the load per node does not grow with the group', async () => {
+  const results = new Map<number, GroupResult>();
+  for (const n of [5, 10, 25, 50]) results.set(n, await mean(n, 0, [1, 2, 3]));
+  if (process.env['LABRYS_SHOW']) console.log(Object.fromEntries(results));
+  for (const [n, { firstMs, lastMs, load, wrong }] of results) {
+    // By §3.1 of the SWIM paper, a member is pinged within a few periods, regardless of N. By §4.3, all other members
+    // ping it within two rounds.
+    expect(firstMs).toBeLessThan(SUSPECT_MS + 6 * PERIOD_MS);
+    expect(lastMs).toBeLessThan(SUSPECT_MS + 2 * n * PERIOD_MS + 2_000);
+    expect(load).toBeGreaterThan(1.5);
+    expect(load).toBeLessThan(2.6);
+    expect(wrong).toBe(0);
+  }
+});
 
-test('lost datagrams cause suspicions, but rarely false deaths', { timeout: 120_000 }, async () => {
+test('lost datagrams cause suspicions, but rarely false deaths', async () => {
   const results = new Map<number, GroupResult>();
   for (const loss of [0, 0.1, 0.3]) results.set(loss, await mean(10, loss, [1, 2, 3]));
   if (process.env['LABRYS_SHOW']) console.log(Object.fromEntries(results));

@@ -15,8 +15,6 @@ const SHORT_TIME = '20s';
  * seeds.
  */
 const CLEAN_TIME = '15s';
-/** The timeout is generous because a simulated minute takes several seconds on a busy machine. */
-const TIMEOUT_MS = 120_000;
 
 /**
  * Defines tests that check a protocol's bug catalog in the simulation. Each bug and flaw must show up as one of the
@@ -34,7 +32,7 @@ export function seededBugsConformance(system: System, catalog: BugCatalog): void
     const reproductions = Object.keys({ ...bugs, ...flaws });
     const trials = clean.map((trial) => [JSON.stringify(trial), trial] as const);
 
-    test.each(reproductions)('%s is found', { timeout: TIMEOUT_MS }, async (reproduction) => {
+    test.each(reproductions)('%s is found', async (reproduction) => {
       const entry: Reproduction & { about?: string } =
         { ...bugs, ...flaws }[reproduction] ?? expect.unreachable();
       const { shows, about: _, ...trial } = entry;
@@ -52,7 +50,7 @@ export function seededBugsConformance(system: System, catalog: BugCatalog): void
       expect.unreachable(`not found with ${SEEDS} seeds`);
     });
 
-    test.each(trials)('the correct protocol passes %s', { timeout: TIMEOUT_MS }, async (_, trial) => {
+    test.each(trials)('the correct protocol passes %s', async (_, trial) => {
       const short = { ...trial, time: CLEAN_TIME };
       let result = await simulatedTrial(name, short, 1);
       // With some seeds, a scenario gets no opportunity to act, for example because the wrong node is the leader.

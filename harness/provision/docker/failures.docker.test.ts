@@ -131,7 +131,7 @@ describe.skipIf(!engine)(`errors of an engine${unless}`, () => {
     });
   });
 
-  test('requests time out if the engine hangs', async (context) => {
+  test('requests time out if the engine hangs', { tags: 'exhaustive' }, async (context) => {
     context.skip(!url.startsWith('unix://'), 'the engine does not use a Unix socket');
     const proxy = await startProxy(url.slice('unix://'.length), join(folder, 'docker.sock'));
     const socket = `unix://${join(folder, 'docker.sock')}`;

@@ -244,55 +244,71 @@ test.each([
   expect([result.verdict, result.sentence]).toEqual(['could-not-run', expect.stringMatching(sentence)]);
 });
 
-test('test files start such a cluster, and fast-check runs its scenarios', async () => {
-  using folder = scratch();
-  const results = folder.path;
-  {
-    await using cluster = await startCluster(log, { runtime: 'sim', time: '3s', seed: 1, results });
-    await cluster.nodes[0]?.kill();
-    expect(await cluster.nodes[0]?.state()).toBe('dead');
-    await cluster.nodes[0]?.start();
-    expect((await cluster.run()).verdict).toBe('pass');
-  }
-  const { operations, run } = await simulation(log, {
-    nemesis: 'power-failure',
-    bug: 'no-sync',
-    operations: 20,
-    results,
-  });
-  const [some = []] = fc.sample(operations, { numRuns: 10, seed: 1 }).toSorted((a, b) => b.length - a.length);
-  const failure = { fault: 'power-failure', variant: 'one', atMs: 500, durationMs: 50 };
-  const late = { client: 0, atMs: 1000, f: 'add', key: 's0', value: 1000 };
-  expect((await run({ seed: 1, operations: some, faults: [] })).verdict).toBe('pass');
-  expect((await run({ seed: 1, operations: [...some, late], faults: [failure] })).verdict).toBe('violation');
-});
+test(
+  'test files start such a cluster, and fast-check runs its scenarios',
+  { tags: 'exhaustive' },
+  async () => {
+    using folder = scratch();
+    const results = folder.path;
+    {
+      await using cluster = await startCluster(log, { runtime: 'sim', time: '3s', seed: 1, results });
+      await cluster.nodes[0]?.kill();
+      expect(await cluster.nodes[0]?.state()).toBe('dead');
+      await cluster.nodes[0]?.start();
+      expect((await cluster.run()).verdict).toBe('pass');
+    }
+    const { operations, run } = await simulation(log, {
+      nemesis: 'power-failure',
+      bug: 'no-sync',
+      operations: 20,
+      results,
+    });
+    const [some = []] = fc
+      .sample(operations, { numRuns: 10, seed: 1 })
+      .toSorted((a, b) => b.length - a.length);
+    const failure = { fault: 'power-failure', variant: 'one', atMs: 500, durationMs: 50 };
+    const late = { client: 0, atMs: 1000, f: 'add', key: 's0', value: 1000 };
+    expect((await run({ seed: 1, operations: some, faults: [] })).verdict).toBe('pass');
+    expect((await run({ seed: 1, operations: [...some, late], faults: [failure] })).verdict).toBe(
+      'violation',
+    );
+  },
+);
 
-const vitest = [
+/** Returns the arguments with which Node runs a test file of this directory. */
+const vitestOn = (file: string): string[] => [
   join(root, 'node_modules/vitest/vitest.mjs'),
   'run',
   '--project',
   'slow',
-  join(import.meta.dirname, 'programs.slow.test.ts'),
-  join(import.meta.dirname, 'conformance.slow.test.ts'),
+  join(import.meta.dirname, file),
 ];
 
 test('programs do not see the time zone and the locale of the machine', async () => {
   const env = { ...process.env, TZ: 'Pacific/Chatham', LC_ALL: 'tr_TR.UTF-8' };
-  const { stdout } = await promisify(execFile)(process.execPath, [...vitest, '-t', 'time zone'], {
-    cwd: root,
-    env,
-  });
+  const { stdout } = await promisify(execFile)(
+    process.execPath,
+    [...vitestOn('programs.slow.test.ts'), '-t', 'time zone'],
+    {
+      cwd: root,
+      env,
+    },
+  );
   expect(stdout).toMatch(/1 passed/);
 });
 
 const otherNodes = process.env['LABRYS_TEST_NODES']?.split(':') ?? [];
 const noOtherNodes = otherNodes.length === 0 ? 'LABRYS_TEST_NODES names none' : undefined;
 
-test.skipIf(noOtherNodes)(
-  unless(noOtherNodes, 'the tests of programs pass with other versions of Node'),
-  { timeout: 900_000 },
-  async () => {
-    for (const node of otherNodes)
-      expect((await promisify(execFile)(node, vitest, { cwd: root })).stdout).toMatch(/passed/);
-  },
-);
+for (const [file, ...tags] of [
+  ['conformance.slow.test.ts'],
+  ['programs.slow.test.ts', 'exhaustive'],
+] as const)
+  test.skipIf(noOtherNodes)(
+    unless(noOtherNodes, `${file} passes with other versions of Node`),
+    { timeout: 900_000, tags },
+    async () => {
+      for (const node of otherNodes)
+        expect((await promisify(execFile)(node, vitestOn(file), { cwd: root })).stdout).toMatch(/passed/);
+    },
+  );

@@ -360,7 +360,7 @@ test('with `latest`, a bank is correct exactly if some order of the transfers ex
       expect(valid).toBe(expected);
       found[`${expected}`]++;
     }),
-    { numRuns: runs(500) },
+    { numRuns: Math.max(runs(500), 150) },
   );
   expect(Math.min(found.true, found.false, found.counted)).toBeGreaterThan(10);
 });

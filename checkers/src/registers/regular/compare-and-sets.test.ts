@@ -186,7 +186,7 @@ test.each(MODELS)(
           for (const { operations } of anomalies)
             expect(verdictOf(checker, select(history, operations)).valid).toBe(false);
         }),
-        { numRuns: runs(100) },
+        { numRuns: Math.max(runs(100), 30) },
       );
     expect([...verdicts]).toEqual(expect.arrayContaining([true, false]));
   },
