@@ -131,18 +131,22 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'the last output of a node'),
     expect(firstScreen).toMatch(/exit code 2\. Its last output:.*panic: &lt;index/s);
   });
 
-  test('is shown if its new version does not start, and it continues with the old one', async () => {
-    const words = '--nodes 1 --upgrade crash=start --quorum always --time 3s --with within=500'.split(' ');
-    const { code, stdout, result, page } = await run(CRASHING, ...words);
-    expect({ code, stdout }).toMatchObject({ code: 2 });
-    expect(stdout).toMatch(
-      /n1 terminated with exit code 1 after starting with the new version\. Its last output:.*RangeError/s,
-    );
-    expect(result.versions?.map(({ release }) => release)).toEqual(['old', 'new', 'old']);
-    expect(page).toMatch(
-      /id="versions".*2 version changes, including 1 rollback.*n1, from [\d.]+ s to [\d.]+ s: new/s,
-    );
-  });
+  test(
+    'is shown if its new version does not start, and it continues with the old one',
+    { tags: 'exhaustive' },
+    async () => {
+      const words = '--nodes 1 --upgrade crash=start --quorum always --time 3s --with within=500'.split(' ');
+      const { code, stdout, result, page } = await run(CRASHING, ...words);
+      expect({ code, stdout }).toMatchObject({ code: 2 });
+      expect(stdout).toMatch(
+        /n1 terminated with exit code 1 after starting with the new version\. Its last output:.*RangeError/s,
+      );
+      expect(result.versions?.map(({ release }) => release)).toEqual(['old', 'new', 'old']);
+      expect(page).toMatch(
+        /id="versions".*2 version changes, including 1 rollback.*n1, from [\d.]+ s to [\d.]+ s: new/s,
+      );
+    },
+  );
 
   test('is shown if it never becomes ready', async () => {
     const { code, stdout, firstScreen } = await run(CRASHING, '--nodes', '1', '--option', 'crash=start');

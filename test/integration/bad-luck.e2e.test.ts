@@ -41,7 +41,7 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'when a run is cut short'), (
     expect(readFileSync(join(folderIn(results.path), 'history.jsonl'), 'utf8').length).toBeGreaterThan(0);
   });
 
-  test('if npx is killed, the run ends as after Ctrl-C', async () => {
+  test('if npx is killed, the run ends as after Ctrl-C', { tags: 'exhaustive' }, async () => {
     using results = scratch();
     const before = footprint(results.path);
     const npx = spawn('npx', ['--no-install', 'labrys', ...driven, '--results', results.path], {

@@ -113,7 +113,7 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
 
   test(
     'the system of `labrys init` runs: replicas, a restart policy, a job, a profile, and an inline Dockerfile',
-    { timeout: 300_000 },
+    { tags: 'exhaustive', timeout: 300_000 },
     async () => {
       using folder = scratch();
       const volumes = ['data:/data', './server.pl:/server.pl:ro'];

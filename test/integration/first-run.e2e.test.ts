@@ -28,7 +28,7 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'a first run on real nodes'),
 });
 
 describe('a first run in the simulation', () => {
-  test('the same seed yields the same history, byte for byte', async () => {
+  test('the same seed yields the same history, byte for byte', { tags: 'exhaustive' }, async () => {
     const run = async (): Promise<string> => {
       using results = scratch();
       const { stdout } = await labrys(

@@ -47,7 +47,7 @@ test('files are named so that tsc takes them for modules', async () => {
 // The commands run in the simulation, which takes a long time on a busy machine.
 test(
   'the printed commands find the bug of a template, and pass without it',
-  { timeout: 600_000 },
+  { tags: 'exhaustive', timeout: 600_000 },
   async () => {
     using folder = scratch();
     const write = async (kind: string, command: 'findsBug' | 'passes'): Promise<readonly string[]> => {

@@ -344,6 +344,7 @@ describe('a nightly run never loses a violation', () => {
 
   test.skipIf(noTmpfs)(
     unless(noTmpfs, 'with a full disk: it costs tests, and nothing that was found'),
+    { tags: 'exhaustive', timeout: 300_000 },
     async () => {
       using folder = scratch();
       const { path } = folder;
@@ -377,7 +378,6 @@ describe('a nightly run never loses a violation', () => {
       expect(globSync(join(results, '*/index.html')).length).toBeLessThan(tests.length);
       expect(read(join(results, 'junit.xml'))).toContain('tests="3"');
     },
-    300_000,
   );
 });
 

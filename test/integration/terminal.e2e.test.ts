@@ -74,22 +74,26 @@ describe.skipIf(noScript)(unless(noScript, 'on a terminal'), () => {
     expect(code).toBe(0);
   });
 
-  test('after Ctrl-C, the demo shows the verdict of the interrupted run, and starts no other', async () => {
-    using results = scratch();
-    const { code, lines } = await runInTerminal(['demo', '--results', results.path], {
-      cols: 100,
-      rows: 30,
-      // By the final phase, the violation has been recorded. The live progress display shows this string until the
-      // verdict is known.
-      interruptAt: ' s  final',
-    });
-    expect(lines.filter((line) => /^(Interrupted|\d  |✗|✓|\?)/.test(line))).toEqual([
-      expect.stringMatching(/^1 {2}Raft with a seeded bug/),
-      expect.stringMatching(/^Interrupted: /),
-      expect.stringMatching(/^✗ raft · register: [\d.]+ % of reads returned stale values/),
-    ]);
-    expect(code).toBe(130);
-  });
+  test(
+    'after Ctrl-C, the demo shows the verdict of the interrupted run, and starts no other',
+    { tags: 'exhaustive' },
+    async () => {
+      using results = scratch();
+      const { code, lines } = await runInTerminal(['demo', '--results', results.path], {
+        cols: 100,
+        rows: 30,
+        // By the final phase, the violation has been recorded. The live progress display shows this string until the
+        // verdict is known.
+        interruptAt: ' s  final',
+      });
+      expect(lines.filter((line) => /^(Interrupted|\d  |✗|✓|\?)/.test(line))).toEqual([
+        expect.stringMatching(/^1 {2}Raft with a seeded bug/),
+        expect.stringMatching(/^Interrupted: /),
+        expect.stringMatching(/^✗ raft · register: [\d.]+ % of reads returned stale values/),
+      ]);
+      expect(code).toBe(130);
+    },
+  );
 
   test('output of plug-ins and Node stays on the screen, also in a small terminal and after Ctrl-C', async () => {
     using results = scratch();
@@ -122,18 +126,22 @@ describe.skipIf(noScript)(unless(noScript, 'on a terminal'), () => {
     expect(code).toBe(130);
   });
 
-  test('Ctrl-C between two runs of a nightly run is not reported as a bug, and leaves no ^C in the output', async () => {
-    using results = scratch();
-    const runs = ['raft --runtime sim --time 1s', 'raft --runtime sim --time 60s'] as const;
-    const { code, lines } = await runInTerminal(['nightly', ...runs, '--results', results.path], {
-      cols: 100,
-      rows: 30,
-      interruptAt: runs[0],
-    });
-    expect(lines.filter((line) => /Interrupted|bug in Labrys/.test(line))).toEqual([
-      'Interrupted: healing faults and checking the history. Press Ctrl-C again to skip the check.',
-    ]);
-    expect(lines.filter((line) => line.startsWith('  report '))).toHaveLength(1);
-    expect(code).toBe(130);
-  });
+  test(
+    'Ctrl-C between two runs of a nightly run is not reported as a bug, and leaves no ^C in the output',
+    { tags: 'exhaustive' },
+    async () => {
+      using results = scratch();
+      const runs = ['raft --runtime sim --time 1s', 'raft --runtime sim --time 60s'] as const;
+      const { code, lines } = await runInTerminal(['nightly', ...runs, '--results', results.path], {
+        cols: 100,
+        rows: 30,
+        interruptAt: runs[0],
+      });
+      expect(lines.filter((line) => /Interrupted|bug in Labrys/.test(line))).toEqual([
+        'Interrupted: healing faults and checking the history. Press Ctrl-C again to skip the check.',
+      ]);
+      expect(lines.filter((line) => line.startsWith('  report '))).toHaveLength(1);
+      expect(code).toBe(130);
+    },
+  );
 });

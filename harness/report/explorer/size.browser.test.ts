@@ -54,6 +54,7 @@ test.skipIf(noChromium)(
 
 test.skipIf(noChromium)(
   `the page of a run with 200,000 operations stays small${unlessChromium}`,
+  { tags: 'exhaustive' },
   async () => {
     const { events, operations } = generateLoad({ ...load, perSecond: 5_800 });
     expect(operations.length).toBeGreaterThan(200_000);
