@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import type { Member, Recipe } from '../harness/runtime.ts';
 import lostReply from './lost-reply.ts';
+import lostRequest from './lost-request.ts';
 import reset from './reset.ts';
 import { availableLocalRuntime } from './testing/available-runtimes.ts';
 import { faultContexts } from './testing/fault-context.ts';
@@ -56,6 +57,20 @@ describe.skipIf(isMissing)(`faults on a link${isMissing ? ` (skipped: ${unavaila
     });
     const received = failedRequests().map((path) => `received ${path}`);
     await expect.poll(() => outputOf(2)).toEqual(expect.arrayContaining(received));
+  });
+
+  test('a lost request is never carried out', async () => {
+    const failures = () => outputOf(1).flatMap((line) => / (\/\d+)$/.exec(line)?.[1] ?? []);
+    const earlier = new Set(failures());
+    const neverReceived = () =>
+      failures().filter((path) => !earlier.has(path) && !outputOf(2).includes(`received ${path}`));
+    const injection = await lostRequest.inject(faultContexts(testbed).context(1), 'link');
+    await expect.poll(neverReceived, { timeout: 30_000 }).not.toEqual([]);
+    await injection.heal();
+    expect(injection).toMatchObject({
+      what: expect.stringContaining('requests from n1 to n2 are lost'),
+      evidence: { outcome: 'confirmed' },
+    });
   });
 
   test.each(['n1..n3', 'clients'])(

@@ -33,6 +33,15 @@ const disposableStacks = Object.fromEntries(
  */
 const unused = { '@grpc/grpc-js': false, '@grpc/proto-loader': false, protobufjs: false } as const;
 
+/** Matches the modules that are never bundled. ssh2 and the driver of MongoDB work without their optional modules. */
+const ALWAYS_EXTERNAL =
+  /^knossos-js|\.node$|^(cpu-features|kerberos|snappy|socks|gcp-metadata|mongodb-client-encryption|@mongodb-js\/zstd|@aws-sdk\/.*)$/;
+/**
+ * Users install the client library of a database that they test. The faults for an application's database must work
+ * without any installation, so the files that match this pattern get a bundled copy.
+ */
+const BUNDLES_DRIVERS = /[/\\]nemesis[/\\]shared[/\\]databases[/\\]/;
+
 interface Package {
   /** The directory that contains package.json. */
   readonly folder: string;
@@ -49,6 +58,7 @@ async function build({ folder, sources, entries, assets }: Package): Promise<voi
   rmSync(dist, { recursive: true, force: true });
   const exported = sourcesOfExports(folder);
   const files = filesOf(folder, [...exported, ...entries]);
+  const peers = Object.keys(manifestOf(folder).peerDependenciesMeta ?? {}).map(startingWith);
   const bundle = await rolldown({
     cwd: folder,
     input: Object.fromEntries(
@@ -56,14 +66,8 @@ async function build({ folder, sources, entries, assets }: Package): Promise<voi
     ),
     platform: 'node',
     resolve: { conditionNames: ['@labrys/source', 'node', 'import', 'default'], alias: unused },
-    // Exclude these packages from the bundle. Users install database clients themselves, and ssh2 works without its
-    // native modules.
-    external: [
-      /^knossos-js/,
-      'cpu-features',
-      /\.node$/,
-      ...Object.keys(manifestOf(folder).peerDependenciesMeta ?? {}).map(startingWith),
-    ],
+    external: (id, importer = '') =>
+      ALWAYS_EXTERNAL.test(id) || (peers.some((peer) => peer.test(id)) && !BUNDLES_DRIVERS.test(importer)),
     transform: { target: 'node22', inject: folder === root ? disposableStacks : {} },
     plugins: [
       locations(join(folder, sources), new Set(files.map((file) => join(folder, file)))),

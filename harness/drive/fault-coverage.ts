@@ -12,14 +12,19 @@ export interface AddedFault extends Pick<ScheduledFault, 'fault' | 'variant' | '
   readonly targets?: readonly Node[];
 }
 
+const kindOf = ({ name }: Fault): string => `fault: ${name}`;
 const pairOf = ({ from, to }: Link): string => [from, to].toSorted().join(' ');
 
-/** Tracks which services of an application have been killed, and which of its links have been disrupted. */
+/**
+ * Tracks which services of an application have been killed, which of its links have been disrupted, and which of the
+ * faults for applications have taken effect.
+ */
 export class FaultCoverage {
   readonly #cluster: Pick<Cluster, 'nodes' | 'network'>;
   readonly #kill: Fault | undefined;
   readonly #ofLinks: Fault | undefined;
-  /** The names of the nodes and links that need no further fault. */
+  readonly #forApplications: readonly Fault[];
+  /** The names of the nodes, links and faults that need no further fault. */
   readonly #covered = new Set<string>();
   readonly #attempts = new Map<string, number>();
   /** The links that each fault has cut or shaped, by the fault's number. */
@@ -28,7 +33,10 @@ export class FaultCoverage {
   constructor(cluster: Pick<Cluster, 'nodes' | 'network'>, faults: readonly Fault[]) {
     this.#cluster = cluster;
     this.#kill = faults.find((one) => !isScenario(one) && one.needs.join() === 'kill');
-    this.#ofLinks = faults.find(({ variants }) => variants.includes('link'));
+    this.#ofLinks = faults.find(
+      ({ variants, forApplications }) => variants.includes('link') && !forApplications,
+    );
+    this.#forApplications = faults.filter(({ forApplications }) => forApplications);
   }
 
   /** Notes that the fault with this number cuts or shapes these links. */
@@ -39,11 +47,12 @@ export class FaultCoverage {
   /** Notes that a probe has confirmed the fault with this number. */
   confirmed(number: number, fault: Fault, { nodes }: Injection): void {
     if (fault.leaves === 'dead') for (const node of nodes) this.#covered.add(node);
+    this.#covered.add(kindOf(fault));
     if (fault === this.#ofLinks)
       for (const link of this.#links.get(number) ?? []) this.#covered.add(pairOf(link));
   }
 
-  /** Returns a fault for each service and each link in use that still needs one, by the name of its target. */
+  /** Returns a fault for each service, link in use and kind of fault that still needs one, by the name of its target. */
   async missing(): Promise<readonly (readonly [target: string, AddedFault])[]> {
     const { nodes, network } = this.#cluster;
     const [kill, ofLinks] = [this.#kill?.name, this.#ofLinks?.name];
@@ -61,6 +70,14 @@ export class FaultCoverage {
             (link) =>
               [pairOf(link), { fault: ofLinks, variant: `${link.from}..${link.to}`, durationMs }] as const,
           )),
+      ...this.#forApplications.map((fault) => {
+        const {
+          name,
+          variants: [variant = ''],
+          minDurationMs = durationMs,
+        } = fault;
+        return [kindOf(fault), { fault: name, variant, durationMs: minDurationMs }] as const;
+      }),
     ];
     return all.filter(
       ([target]) => !this.#covered.has(target) && (this.#attempts.get(target) ?? 0) < MAX_ATTEMPTS,

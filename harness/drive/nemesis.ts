@@ -59,6 +59,8 @@ const aimMs = 500;
  * healed.
  */
 const exclusiveWaitMs = 10_000;
+/** A run has time for only a few long faults, so each of them waits up to this long for the application to recover. */
+const longFaultWaitMs = 30_000;
 
 /**
  * How long after a fault a process may still exit as a result of that fault. Redis, for example, exits up to two
@@ -316,7 +318,7 @@ export class Nemesis {
     this.#isScheduleOver = true;
     await this.#executions;
     for (let added; (added = await this.#coverage.next());) {
-      await this.#untilServing(signal);
+      await this.#untilServing(added.fault, signal);
       const scheduled = { ...added, number: ++this.#lastNumber, atMs: 0 };
       const quorum = keepsMajority(plan, scheduled) ? 'never' : 'always';
       this.#executions = this.#injectAndHeal(
@@ -398,7 +400,7 @@ export class Nemesis {
         // Wait for all earlier faults, however far behind schedule they are.
         await earlier;
         if (this.#isScheduleOver) throw new Error('the schedule is over');
-        await this.#untilServing(signal);
+        await this.#untilServing(scheduled.fault, signal);
       } else if (exclusive) await Promise.race([earlier, time.sleep(exclusiveWaitMs, signal)]);
     } catch {
       this.#counts.missed++;
@@ -444,11 +446,16 @@ export class Nemesis {
    * Waits until the application acknowledges a write again. The services may be idle after a fault, for example while
    * the database replays its log, and injecting the next fault at that point would reveal nothing.
    */
-  async #untilServing(signal: AbortSignal): Promise<void> {
+  async #untilServing(next: string, signal: AbortSignal): Promise<void> {
     const { time, scenario } = this.#request;
     const before = scenario.acknowledgedWrites();
-    if (before === this.#stalledAtWrites) return;
-    for (const end = time.now() + exclusiveWaitMs * 1e6; time.now() < end; await time.sleep(retryMs, signal))
+    const isLong = this.#request.faults.some((one) => one.name === next && one.minDurationMs !== undefined);
+    if (before === 0 || (before === this.#stalledAtWrites && !isLong)) return;
+    for (
+      const end = time.now() + (isLong ? longFaultWaitMs : exclusiveWaitMs) * 1e6;
+      time.now() < end;
+      await time.sleep(retryMs, signal)
+    )
       if (scenario.acknowledgedWrites() > before) return;
     this.#stalledAtWrites = before;
   }

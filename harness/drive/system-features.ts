@@ -1,5 +1,6 @@
 import type { Features } from '../fault.ts';
-import type { Node } from '../runtime.ts';
+import type { Cluster, Node } from '../runtime.ts';
+import { parseDatabaseUrl } from '../support/database-url.ts';
 import { membersOf } from './members.ts';
 import type { Readiness } from './ready.ts';
 import { withTimeout } from './timeout.ts';
@@ -18,7 +19,7 @@ const armTimeoutMs = 3000;
  */
 export function featuresOf(
   readiness: Readiness,
-  nodes: readonly Node[],
+  { nodes, services }: Pick<Cluster, 'nodes' | 'services'>,
   onAdminError?: (error: unknown, when: string) => void,
 ): Features {
   const { system, settings, time } = readiness;
@@ -36,7 +37,17 @@ export function featuresOf(
         ),
     },
   ]);
+  const addressOf = (name: string, port: number): string => {
+    const server = (services ?? nodes).find((one) => one.name === name);
+    if (server === undefined) throw new RangeError(`there is no service ${name}`);
+    return server.address(
+      Object.keys(system.ports).find((key) => system.ports[key] === port) ?? String(port),
+    );
+  };
   return {
+    databases: system.databases
+      ?.flatMap((url) => parseDatabaseUrl(url) ?? [])
+      .map((url) => ({ ...url, address: () => addressOf(url.service, url.port) })),
     members: membersOf(readiness, nodes),
     admin: admin && (Object.fromEntries(operations) as Features['admin']),
     files: settings.options['files']?.split(',') ?? system.files,

@@ -29,6 +29,7 @@ const defaults = {
   rate: 300,
   finalSeconds: 20,
   deadlineMs: 3000,
+  intervalMs: 2000,
   checkMs: 60_000,
   checkBytes: 1 << 30,
 } as const;
@@ -59,9 +60,12 @@ export function createPlan(request: PlanRequest): Plan {
   const random = seeded(request.seed).fork('plan');
   const isForApplication = nemesisInterval === undefined && !oneByOne && areForApplication(faults);
   const finishesRound = isForApplication && onlyFaults === undefined && ms >= applicationTimeMs(nodes);
+  // Long faults would pile up in random combinations.
+  const hasLongFaults = !isForApplication && faults.some(({ minDurationMs }) => minDurationMs !== undefined);
+  const intervalMs = nemesisInterval ?? (hasLongFaults ? defaults.intervalMs : undefined);
   const schedule =
-    nemesisInterval !== undefined
-      ? scheduleInTurn(faults, ms, nemesisInterval, random.fork('strikes'), hasLeader)
+    intervalMs !== undefined
+      ? scheduleInTurn(faults, ms, intervalMs, random.fork('strikes'), hasLeader)
       : oneByOne
         ? scheduleOneByOne(faults, ms, random.fork('strikes'), hasLeader, system.electionMs)
         : isForApplication

@@ -22,6 +22,10 @@ export interface PossibleFault {
   readonly injectionMs?: number;
   /** True if the scenario can run back to back without a healthy cluster. See {@link Fault.continuous}. */
   readonly continuous?: true;
+  /** See {@link Fault.forApplications}. */
+  readonly forApplications?: true;
+  /** See {@link Fault.minDurationMs}. */
+  readonly minDurationMs?: number;
 }
 
 const windowMs = 5_000;
@@ -107,7 +111,10 @@ export function scheduleInTurn(
   for (let atMs = Math.min(period(), Math.round(ms / 4)); faults.length > 0 && atMs + minDurationMs <= end;) {
     if (round.length === 0 && faults.length >= MANY_KINDS) round.push(...random.shuffle(faults));
     const fault = round.shift() ?? random.pick(faults);
-    const durationMs = Math.min(fault.injectionMs ?? period(), end - atMs);
+    const durationMs = Math.min(
+      fault.injectionMs ?? Math.max(period(), fault.minDurationMs ?? 0),
+      end - atMs,
+    );
     const variant = randomVariant(fault, random);
     schedule.push({ number: schedule.length, fault: fault.name, variant, atMs, durationMs, exclusive: true });
     atMs += durationMs + period();

@@ -30,6 +30,7 @@ export const FAULT_KINDS = [
   'Disks',
   'Clocks',
   'Resource limits',
+  'Databases',
   'Administration',
   'Multi-step scenarios',
 ] as const;
@@ -42,6 +43,7 @@ export function kindOfFault(fault: Fault): (typeof FAULT_KINDS)[number] {
   const declared: readonly string[] = [...fault.needs, ...(fault.needsFeatures ?? [])];
   const needs = (...any: readonly (Capability | SystemFeature)[]): boolean =>
     any.some((one) => declared.includes(one));
+  if (needs('databases')) return 'Databases';
   if (needs('admin', 'upgrade')) return 'Administration';
   if (isScenario(fault)) return 'Multi-step scenarios';
   if (needs('membership')) return 'Administration';

@@ -115,7 +115,7 @@ function requireFeatures({ name, needsFeatures = [] }: Fault, system: System): v
     throw new UsageError(
       `${name} is not supported by ${system.name}, which does not define ${undefinedFeatures.join(', ')}`,
       {
-        hint: `Add \`${undefinedFeatures[0]}\` to its system.ts (${docs('how-to/a-system.md')}), or omit this fault.`,
+        hint: `Add \`${undefinedFeatures[0]}\` to its system.ts (${docs(undefinedFeatures[0] === 'databases' ? 'how-to/an-application.md' : 'how-to/a-system.md')}), or omit this fault.`,
       },
     );
 }
@@ -147,7 +147,7 @@ function requireVariant(fault: Fault, variant: string, system: System): void {
       );
     return;
   }
-  if (!variants.includes('leader'))
+  if (!variants.includes('leader') && !variants.includes('service'))
     throw new UsageError(`${name} cannot target a role, as in ${name}:${variant}`, {
       hint: availableNames(variants),
     });

@@ -140,7 +140,7 @@ function describeWorkload(
 const DISABLING: ReadonlySet<Capability> = new Set(['kill', 'pause', 'cut']);
 
 function describeFault({ fault, variant }: ChosenFault, system: System): PossibleFault {
-  const { name, needs, injectionMs, continuous } = fault;
+  const { name, needs, injectionMs, continuous, forApplications, minDurationMs } = fault;
   const onlyNeeds = (need: Capability): boolean =>
     needs.length === 1 && needs.includes(need) && !isScenario(fault);
   return {
@@ -153,6 +153,8 @@ function describeFault({ fault, variant }: ChosenFault, system: System): Possibl
     onlyKills: onlyNeeds('kill'),
     injectionMs,
     continuous,
+    forApplications,
+    minDurationMs,
   };
 }
 

@@ -3,6 +3,7 @@
  * but not every user runs it.
  */
 import * as v from 'valibot';
+import { parseDatabaseUrl } from '../support/database-url.ts';
 import { list, mapOf, parse, positive, record, string, type Schema } from '../support/schema.ts';
 
 const func = v.function('a function');
@@ -16,6 +17,11 @@ const port = v.message(
 const client = v.custom(
   (value) => v.is(record({ workload: string, open: func }), value),
   "the result of clientFor(workload, open) with an imported workload (import register from 'labrys/workloads/register')",
+);
+
+const databaseUrl = v.custom(
+  (value) => typeof value === 'string' && parseDatabaseUrl(value) !== undefined,
+  'a URL that begins with postgresql://, mysql:// or mongodb://, and whose host is a service or a node',
 );
 
 export const problemsOfSystem = defaultExport('defineSystem({ … })', {
@@ -66,6 +72,7 @@ export const problemsOfSystem = defaultExport('defineSystem({ … })', {
   membership: v.optional(object),
   admin: v.optional(object),
   failpoints: v.optional(object),
+  databases: v.optional(list(databaseUrl)),
   workloads: v.optional(object),
   promises: v.optional(
     v.union([v.array(string), func], "a list of models, such as ['causal'], or a function of the options"),
@@ -93,6 +100,7 @@ export const problemsOfFault = defaultExport('a Fault', {
   swarmWeight: v.optional(
     v.message(v.union([positive, func]), 'a number greater than 0, or a function that returns one'),
   ),
+  minDurationMs: v.optional(positive),
   whySkipped: v.optional(func),
   inject: func,
 });

@@ -98,7 +98,7 @@ test.each([
   await expect(prepare('raft', { runtime: 'sim', time: 5000, nemesis })).rejects.toThrow(message);
 });
 
-test('the swarm of an application has short faults on one service or link at a time', async () => {
+test('the swarm of an application has faults on one service or link at a time, and only its stalls are long', async () => {
   const system = join(import.meta.dirname, '../adapters/application/testing/system.ts');
   for (let seed = 1; seed <= 5; seed++) {
     const options = { runtime: 'local', nemesis: 'swarm', seed } as const;
@@ -110,11 +110,13 @@ test('the swarm of an application has short faults on one service or link at a t
         'partition:link',
         'reset:link',
         'lost-reply:link',
+        'lost-request:link',
+        'stall:link',
       ]),
     );
     expect(new Set(plan.faults.map(({ variant }) => variant))).toEqual(new Set(['link', 'service']));
-    for (const [i, { atMs, durationMs }] of plan.faults.entries()) {
-      expect(durationMs).toBeLessThan(4000);
+    for (const [i, { fault, atMs, durationMs }] of plan.faults.entries()) {
+      expect(fault === 'stall' ? durationMs > 10_000 : durationMs < 4000).toBe(true);
       expect(atMs + durationMs).toBeLessThan(plan.faults[i + 1]?.atMs ?? Infinity);
     }
     const again = parseTest(argumentsOf(plan.reproduce).slice(3)).options;

@@ -8,7 +8,7 @@ import { loadNamedFaults, type ChosenFault } from './named-faults.ts';
 import { isKeyword, parseNemesis } from './parse.ts';
 import type { ResolvedTest } from './resolve-test.ts';
 import { supportedFaults } from './supported-faults.ts';
-import { kindOf } from './swarm/kinds.ts';
+import { application, kindOf } from './swarm/kinds.ts';
 import { roleOf } from './swarm/role.ts';
 import type { SwarmKind } from './swarm/swarm-kind.ts';
 
@@ -64,9 +64,11 @@ export async function selectFaults(test: ResolvedTest, target: FaultTarget): Pro
     const kind = kindOf(target.traits, target.nodes, target.hasProperties);
     return drawSwarm(kind, [...(await forSwarm(kind, included, test, target)), ...named], test, target);
   }
-  const { supported, unavailable } = await toleratedFaults(included, test, target);
+  const { supported, unavailable } = await toleratedFaults(included.filter(isGeneral), test, target);
   return { chosen: [...supported.map((fault) => asIncluded(fault)), ...named], oneByOne: true, unavailable };
 }
+
+const isGeneral = ({ forApplications }: Fault): boolean => !forApplications;
 
 const asIncluded = (fault: Fault, variant?: string): ChosenFault => ({
   fault,
@@ -97,7 +99,7 @@ async function forSwarm(
   // Scenarios block links in order to change which nodes form the majority. That is pointless if the system cannot work
   // without every one of its nodes.
   const shiftsMajority = (fault: Fault): boolean => isScenario(fault) && fault.needs.includes('cut');
-  const faults = included.filter(
+  const faults = (kind === application ? included : included.filter(isGeneral)).filter(
     (fault) => variantsOf(fault).length > 0 && !(test.system.needsEveryNode && shiftsMajority(fault)),
   );
   const { supported } = await toleratedFaults(faults, test, target);

@@ -209,7 +209,7 @@ export const OPTIONS = {
     'everyday',
     '--time <duration>',
     duration,
-    'how long to generate load (default: 30s; 5m for a swarm on real nodes; up to 60m for a simulated swarm; 15s per node for a swarm on an application)',
+    'how long to generate load (default: 30s; 5m for a swarm on real nodes; up to 60m for a simulated swarm; 40s plus 15s per node for a swarm on an application)',
     { usual: TIME_MS.test },
   ),
   runtime: row(

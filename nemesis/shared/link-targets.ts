@@ -20,8 +20,14 @@ export const targetsLinks = (variant: string): boolean =>
 /**
  * Chooses the links that a variant specifies. Links to or from dead or paused nodes are excluded, because a fault on
  * them would have no effect.
+ *
+ * @param prefersServices whether `link` chooses a link from the clients only if no service calls another one
  */
-export async function chooseLinks(context: FaultContext, variant: string): Promise<LinkTargets> {
+export async function chooseLinks(
+  context: FaultContext,
+  variant: string,
+  prefersServices = false,
+): Promise<LinkTargets> {
   const { nodes, impaired, random, serves, turn } = context;
   const isUsable = ({ from, to }: Link): boolean => from !== to && !impaired.has(from) && !impaired.has(to);
   const ofClients = nodes.filter(serves).map(({ name }): Link => ({ from: CLIENTS, to: name }));
@@ -34,7 +40,8 @@ export async function chooseLinks(context: FaultContext, variant: string): Promi
     const inUse = (await context.network.connections?.()) ?? allLinks(nodes.map(({ name }) => name));
     // Add only one link from the clients to the choices, so that the clients count as a single caller no matter how
     // many nodes serve them.
-    const choices = [...inUse.filter(isUsable), ...(calls.length > 0 ? [random.pick(calls)] : [])];
+    const choices = inUse.filter(isUsable);
+    if (calls.length > 0 && !(prefersServices && choices.length > 0)) choices.push(random.pick(calls));
     calls = choices.length > 0 ? [choices[turn % choices.length] as Link] : [];
   }
   return calls.length > 0 ? { calls } : { none: `${variant} has no link with healthy nodes at both ends` };

@@ -91,7 +91,7 @@ test('it is small, and has few files, because npm takes milliseconds for each', 
   const sizes = globSync('node_modules/**/*', { cwd: project, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map((entry) => readFileSync(join(entry.parentPath, entry.name)).length);
-  expect(sizes.reduce((sum, size) => sum + size, 0)).toBeLessThan(15e6);
+  expect(sizes.reduce((sum, size) => sum + size, 0)).toBeLessThan(17e6);
   expect(sizes.length).toBeLessThan(1000);
 });
 

@@ -69,7 +69,11 @@ function outcomeOf({ source, result: { verdict, sentence, evidence } }: Run, nam
  */
 function simulatedSystemFor({ name, needs, needsFeatures }: Fault): string | undefined {
   const simulated: readonly Capability[] = ['kill', 'pause', 'cut', 'shape', 'clock', 'disk', 'stop'];
-  if (needsFeatures?.includes('admin') || !needs.every((need) => simulated.includes(need))) return undefined;
+  if (
+    needsFeatures?.some((one) => one === 'admin' || one === 'databases') ||
+    !needs.every((need) => simulated.includes(need))
+  )
+    return undefined;
   return needs.includes('stop') || name === 'power-failure' ? PROGRAMS : 'raft';
 }
 

@@ -1,6 +1,7 @@
 import { SIMULATED_TEST_MS } from '../../harness/plan/swarm/divide.ts';
 import { application, kit, oneServer, programs, realCluster } from '../../harness/plan/swarm/kinds.ts';
 import { roleOf, stepsOf, type SwarmStep, type SwarmRole } from '../../harness/plan/swarm/role.ts';
+import { applicationTimeMs } from '../../harness/plan/swarm/schedule-application.ts';
 import { shapeOf, type SwarmKind } from '../../harness/plan/swarm/swarm-kind.ts';
 import { TIME_MS } from '../../harness/plan/test-options.ts';
 import { HEAVY_PROCESSORS, LIGHT_RATE } from '../../harness/run/side-by-side.ts';
@@ -93,6 +94,6 @@ Every test injects all the common faults, such as kills and pauses, and a random
 
 ## ${application.title}
 
-The swarm is a single test. By default, it lasts ${(application.defaults?.(100).time ?? 0) / 100_000} s for each service, and at least ${(application.defaults?.(1).time ?? 0) / 1000} s. It injects short faults one at a time, and begins by killing each service and dropping replies on each link. The other common faults and a random selection of the rest follow. If the time is up before each service has been killed and each link disrupted, the test goes on until they have.
+The swarm is a single test. By default, it lasts ${applicationTimeMs(0) / 1000} s plus ${(applicationTimeMs(1) - applicationTimeMs(0)) / 1000} s for each service. It injects one fault at a time, and begins by killing each service and dropping replies on each link. Next come [the faults that break transactions](../how-to/an-application.md#faults-that-break-transactions), which no other swarm includes. The other common faults and a random selection of the rest follow. If the time is up before each service has been killed, each link disrupted and each of those faults injected, the test goes on until then.
 `;
 }

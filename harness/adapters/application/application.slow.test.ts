@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { SHOP } from '../../../test/catalog/applications.ts';
 import { prepare } from '../../plan/prepare.ts';
+import { applicationTimeMs } from '../../plan/swarm/schedule-application.ts';
 import type { TestOptions } from '../../plan/test-options.ts';
 import { recordedFaults } from '../../record/recorded-faults.ts';
 import { verdictBlock } from '../../report/terminal.ts';
@@ -63,6 +64,17 @@ test('a lost reply reveals a retry without an idempotency key', async () => {
   expect((await simulate(options)).result.verdict).toBe('pass');
 });
 
+test('a stall outlasts the usual timeouts and then delivers what it held', async () => {
+  const stall = { nemesis: 'stall:api..payments', time: 16_000, rate: 3 };
+  const { result, annotations } = await simulate(stall);
+  expect(result.verdict, result.sentence).toBe('pass');
+  const [{ from = 0, to = 0 } = {}] = recordedFaults(annotations).filter(({ tookEffect }) => tookEffect);
+  expect(to - from).toBeGreaterThan(11);
+  expect((await simulate({ ...stall, bug: 'new-id-for-retry' })).result.sentence).toMatch(
+    /but got \{ charges: \d+ \}/,
+  );
+});
+
 test('an assertion of a simulated node counts, although a restart truncates its file', async () => {
   const { result } = await simulate({ bug: 'fails-once', nemesis: 'kill:all', quorum: 'always', time: 3000 });
   expect(result.sentence).toMatch(
@@ -91,14 +103,20 @@ test('an application that rejects all actions at the end is not reported as fail
 });
 
 test('a test of the default length goes on until each service has been killed and each link disrupted', async () => {
-  const nemesis = 'kill:service,lost-reply:link';
-  const prepared = await prepare(TILL, { runtime: 'sim', time: 30_000, rate: 5, seed: 1, nemesis });
+  const nemesis = 'kill:service,lost-reply:link,lost-request:link';
+  const prepared = await prepare(TILL, {
+    runtime: 'sim',
+    time: applicationTimeMs(2),
+    rate: 2,
+    seed: 1,
+    nemesis,
+  });
   // If services restart slowly, the time is up before the schedule has reached them. A short schedule has the same effect.
   const plan = { ...prepared.plan, faults: prepared.plan.faults.slice(0, 1) };
   const { annotations, result } = await runTest({ ...prepared, plan });
   const confirmed = recordedFaults(annotations).filter(({ tookEffect }) => tookEffect);
   expect(new Set(confirmed.map(({ name, nodes }) => `${name} ${nodes.join()}`))).toEqual(
-    new Set(['kill api', 'kill payments', 'lost-reply api,payments']),
+    new Set(['kill api', 'kill payments', 'lost-reply api,payments', 'lost-request api,payments']),
   );
   expect(result.verdict, result.sentence).toBe('pass');
 });

@@ -25,6 +25,7 @@ import { loadClient, namesOf } from '../plugins.ts';
 import { parseClient } from '../select-client.ts';
 import type { TestOptions } from '../test-options.ts';
 import { settingsOf, withAccountCheck } from './account.ts';
+import { databasesIn } from './databases.ts';
 import {
   applicationIn,
   entryPoints,
@@ -165,6 +166,7 @@ export async function withCompose(
   const bystanders = [...new Set([...(isApplication ? servers : []), ...linked])].filter(
     (name) => !services.includes(name),
   );
+  const databases = own.databases ?? (isApplication ? databasesIn(model) : []);
   const [first = ''] = clients;
   const account = included?.account?.(settingsOf(model, model.services[first] as ComposeService));
   return {
@@ -172,6 +174,7 @@ export async function withCompose(
       ...onlyAt(own, new Set(clients.flatMap((service) => nodesOf(model, service)))),
       size: nodes.length,
       readySeconds,
+      databases: databases.length > 0 ? databases : undefined,
       nodeNames: () => nodes,
       roles: own.roles ?? { names: Object.keys(model.services), of: async (node) => serviceOf(node) },
       options: {

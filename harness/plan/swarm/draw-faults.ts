@@ -118,6 +118,7 @@ const COMMON_WEIGHT = 1 / 3;
 export function drawCommon(supported: readonly Fault[], test: TestToDraw): readonly Fault[] {
   const random = seeded(test.seed).fork('swarm');
   return supported.filter((fault) => {
+    if (fault.forApplications) return true;
     const weight = weightIn(test, fault);
     return random.fraction() < weight || weight >= COMMON_WEIGHT;
   });

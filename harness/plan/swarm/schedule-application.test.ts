@@ -10,6 +10,8 @@ const FAULTS: readonly PossibleFault[] = [
   { name: 'pause', variant: 'service', variants: ['one'], disablesNodes: true },
   { name: 'partition', variant: 'link', variants: ['one'], disablesNodes: true },
   { name: 'reset', variant: 'link', variants: ['one'] },
+  { name: 'lost-request', variant: 'link', variants: ['link'], forApplications: true },
+  { name: 'stall', variant: 'link', variants: ['link'], forApplications: true, minDurationMs: 11_000 },
 ];
 
 const nodes = fc.integer({ min: 2, max: 30 });
@@ -36,6 +38,17 @@ test('a run of any length has a fault, and its faults follow one another within 
         expect(durationMs).toBeGreaterThan(0);
         expect(atMs + durationMs).toBeLessThan(schedule[i + 1]?.atMs ?? ms);
       }
+    }),
+  );
+});
+
+test('a long fault that does not fit is left out rather than cut short, unless the run would have no fault', () => {
+  fc.assert(
+    fc.property(nodes, fc.nat(), fc.integer({ min: 100, max: 200_000 }), (count, seed, ms) => {
+      const stalls = (faults: readonly PossibleFault[]) =>
+        scheduleForApplication(faults, ms, count, seeded(seed)).filter(({ fault }) => fault === 'stall');
+      for (const { durationMs } of stalls(FAULTS)) expect(durationMs).toBeGreaterThanOrEqual(11_000);
+      expect(stalls(FAULTS.slice(-1))).not.toEqual([]);
     }),
   );
 });

@@ -1,13 +1,12 @@
 /**
  * Schedules the faults for an application. An application has no quorum to lose, and each of its bugs lies in one
- * service or on one link. The schedule therefore consists of short faults, one at a time, and reaches every service and
- * every link as early as possible.
+ * service or on one link. The schedule therefore consists of one fault at a time, and reaches every service and
+ * every link as early as possible. Most of the faults are short.
  */
 import { APPLICATION_VARIANTS } from '../../fault.ts';
 import { logUniform, type Random } from '../../random.ts';
 import type { ScheduledFault } from '../../record/plan.ts';
 import type { PossibleFault } from '../fault-schedule.ts';
-import { TIME_MS } from '../test-options.ts';
 
 /**
  * The estimated number of links per service in an application. The actual links are not known until the run has
@@ -16,6 +15,8 @@ import { TIME_MS } from '../test-options.ts';
 const LINKS_PER_NODE = 1.5;
 /** The default test duration per node, in milliseconds, which allows for about two rounds of faults. */
 const MS_PER_NODE = 15_000;
+/** The default time for the long faults of one round, in milliseconds. */
+const LONG_FAULTS_MS = 40_000;
 /** How long the load runs without faults at its beginning and at its end, in milliseconds. */
 const QUIET_MS = 2000;
 
@@ -42,12 +43,12 @@ export const areForApplication = (faults: readonly PossibleFault[]): boolean =>
   faults.length > 0 && faults.every(({ variant = '' }) => APPLICATION_VARIANTS.includes(variant));
 
 /** Returns how long a swarm tests an application with this many nodes if `--time` is not given, in milliseconds. */
-export const applicationTimeMs = (nodes: number): number => Math.max(TIME_MS.test, nodes * MS_PER_NODE);
+export const applicationTimeMs = (nodes: number): number => LONG_FAULTS_MS + nodes * MS_PER_NODE;
 
 /**
  * Schedules rounds of faults for a main phase of `ms` milliseconds. Each round begins by killing each node and dropping
  * replies on each link, because these two faults interrupt a multi-step request however long the application's timeouts
- * are. The other faults follow, with pauses and blocked links occurring more often than the rest.
+ * are. Each of the faults for applications comes next. The other faults follow, with pauses and blocked links occurring more often than the rest.
  */
 export function scheduleForApplication(
   faults: readonly PossibleFault[],
@@ -55,31 +56,49 @@ export function scheduleForApplication(
   nodes: number,
   random: Random,
 ): readonly ScheduledFault[] {
-  const kinds = faults.map((fault) => ({ ...fault, ...shareOf(fault, nodes) }));
-  const shuffled = (areFirst: boolean) =>
-    random.shuffle(
-      kinds
-        .filter(({ isFirst }) => isFirst === areFirst)
-        .flatMap((kind) => Array.from({ length: Math.ceil(kind.perRound) }, () => kind)),
-    );
+  const turns = faults.flatMap((fault) => {
+    const { stage, perRound, timing } = shareOf(fault, nodes);
+    return Array.from({ length: Math.ceil(perRound) }, (_, turn) => ({
+      ...fault,
+      timing,
+      // One long fault of each kind is enough before the remaining kinds have had a turn.
+      stage: turn > 0 && fault.minDurationMs !== undefined ? 'last' : stage,
+    }));
+  });
   const quietMs = Math.round(Math.min(QUIET_MS, ms * 0.15));
   const schedule: ScheduledFault[] = [];
-  for (let atMs = quietMs; ;)
-    for (const { name: fault, variant = '', timing } of [...shuffled(true), ...shuffled(false)]) {
+  for (let atMs = quietMs; ;) {
+    const before = schedule.length;
+    const round = STAGES.flatMap((stage) => random.shuffle(turns.filter((one) => one.stage === stage)));
+    for (const { name: fault, variant = '', timing, minDurationMs } of round) {
       const leftMs = ms - quietMs - atMs;
-      if (leftMs < timing.least && schedule.length > 0) return schedule;
-      const durationMs = Math.round(Math.min(logUniform(timing.least, timing.most, random), leftMs));
+      if (leftMs < timing.least && schedule.length > 0) {
+        if (minDurationMs === undefined) return schedule;
+        continue;
+      }
+      // Some bugs need two timeouts in a row, so the long faults of later rounds may last twice as long.
+      const most = before > 0 && minDurationMs !== undefined ? 2 * timing.least : timing.most;
+      const durationMs = Math.round(Math.min(logUniform(timing.least, most, random), leftMs));
       schedule.push({ number: schedule.length, fault, variant, atMs, durationMs, exclusive: true });
       atMs += durationMs + timing.overhead;
     }
+    if (schedule.length === before) return schedule;
+  }
 }
 
-function shareOf({ variants, onlyKills, killsNodes, disablesNodes }: PossibleFault, nodes: number) {
-  if (onlyKills) return { isFirst: true, perRound: nodes, timing: OF_KILLS };
-  // A fault with `link` among its default variants was designed for applications. It is therefore injected early in
-  // each round of faults, and on every network link.
+const STAGES = ['first', 'second', 'last'] as const;
+
+function shareOf(
+  { variants, onlyKills, killsNodes, disablesNodes, forApplications, minDurationMs: least }: PossibleFault,
+  nodes: number,
+): { readonly stage: (typeof STAGES)[number]; readonly perRound: number; readonly timing: Timing } {
+  if (least !== undefined)
+    return { stage: 'second', perRound: nodes / 3, timing: { least, most: 1.1 * least, overhead: 2000 } };
+  if (forApplications) return { stage: 'second', perRound: nodes, timing: OF_LOST_REPLIES };
+  if (onlyKills) return { stage: 'first', perRound: nodes, timing: OF_KILLS };
+  // A fault with `link` among its default variants is injected early in each round of faults, and on every link.
   if (variants.includes('link'))
-    return { isFirst: true, perRound: LINKS_PER_NODE * nodes, timing: OF_LOST_REPLIES };
-  if (killsNodes) return { isFirst: false, perRound: nodes / 3, timing: OF_KILLS };
-  return { isFirst: false, perRound: disablesNodes ? nodes / 3 : 1, timing: OF_OTHERS };
+    return { stage: 'first', perRound: LINKS_PER_NODE * nodes, timing: OF_LOST_REPLIES };
+  if (killsNodes) return { stage: 'last', perRound: nodes / 3, timing: OF_KILLS };
+  return { stage: 'last', perRound: disablesNodes ? nodes / 3 : 1, timing: OF_OTHERS };
 }
