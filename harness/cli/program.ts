@@ -5,6 +5,7 @@ import { maelstromTestCommand, withMaelstromCommand } from './maelstrom-command.
 import { addCompletion } from './completion.ts';
 import { reportError } from './failure.ts';
 import { addCommonOptions, errorsCommand, testCommand } from './test-command.ts';
+import { flagOf } from '../plan/command-line.ts';
 import { refuseMistypedOptions } from '../plan/mistyped-options.ts';
 import { versionOf } from '../support/version.ts';
 import { printError, printOut } from '../support/output.ts';
@@ -51,6 +52,17 @@ export async function run(words: readonly string[]): Promise<number> {
       .copyInheritedSettings(program)
       .action(action(async () => (await import('./commands/errors.ts')).errors)),
   );
+
+  program
+    .command('try')
+    .summary('Try actions and invariants on a running stack.')
+    .description(
+      'Run each action and invariant of an application once, without faults, against the services that `docker compose up` has started. The actions write to those services.',
+    )
+    .argument('<system>', 'the system file of an application')
+    .addOption(flagOf('workload', 'the application to try, if the file has several (default: the first)'))
+    .addOption(flagOf('options'))
+    .action(action(async () => (await import('./commands/try.ts')).tryApplication));
 
   program
     .command('init')

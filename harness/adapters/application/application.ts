@@ -8,6 +8,7 @@ import { RECOVERY_MS } from '../recovery.ts';
 import { startApplication } from './client.ts';
 import { invariantsOf } from './definition.ts';
 import { finalOperations, Traffic } from './generators.ts';
+import { tryOut } from './try-out.ts';
 import type { Application } from './types.ts';
 
 export type * from './types.ts';
@@ -61,5 +62,6 @@ export function application(definition: Application): ClientBinding {
     definition: workload,
     open: () => Promise.reject(new Error(`the workload ${name} has not been started`)),
     start: (run) => startApplication(definition, invariants, run),
+    tryOut: (run, nodes) => tryOut(definition, invariants, run, nodes),
   };
 }

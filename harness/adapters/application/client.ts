@@ -282,7 +282,10 @@ export async function resultOfAction(
   }
 }
 
-async function setUp({ setup }: Application, { services, seed, time, signal }: RunningSystem): Promise<void> {
+export async function setUp(
+  { setup }: Application,
+  { services, seed, time, signal }: RunningSystem,
+): Promise<void> {
   if (setup === undefined) return;
   const random = seeded(seed).fork('setup');
   using limit = deadline(time, SETUP_MS, signal);

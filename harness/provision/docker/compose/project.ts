@@ -117,7 +117,7 @@ export function composeRuntime(project: Project): Runtime {
  * Connects to the container engine. The usual hint for a failed connection is replaced, because it suggests another
  * runtime, which cannot run a Compose file.
  */
-const findEngine = (): Promise<Engine> =>
+export const findEngine = (): Promise<Engine> =>
   connect().catch((cause: Error) => {
     throw new EnvironmentError(cause.message, {
       hint: 'A compose file needs a Docker engine. Start Docker or set DOCKER_HOST, so that `docker info` works for your user.',
