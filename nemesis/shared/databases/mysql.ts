@@ -135,7 +135,7 @@ class MysqlRival implements Rival {
       for (const table of whole ? [whole] : this.#tables.filter(({ key }) => key.length > 0))
         await this.#lockRows(
           table,
-          whole ? 'TRUE' : `CRC32(MD5(CONCAT(${table.key.join()}, ${round}))) % 3 = 0`,
+          whole ? 'TRUE' : `CRC32(CONCAT(${round}, ${table.key.join()})) % 3 = 0`,
         );
       await this.#context.time.sleep(GATHER_MS);
       for (const table of this.#tables) await this.#lockRows(table, 'TRUE');
