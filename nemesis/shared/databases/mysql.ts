@@ -133,10 +133,7 @@ class MysqlRival implements Rival {
     try {
       await session.query(`INSERT INTO labrys_ballast ${THOUSAND}`);
       for (const table of whole ? [whole] : this.#tables.filter(({ key }) => key.length > 0))
-        await this.#lockRows(
-          table,
-          whole ? 'TRUE' : `CRC32(CONCAT(${round}, ${table.key.join()})) % 3 = 0`,
-        );
+        await this.#lockRows(table, whole ? 'TRUE' : `CRC32(CONCAT(${round}, ${table.key.join()})) % 3 = 0`);
       await this.#context.time.sleep(GATHER_MS);
       for (const table of this.#tables) await this.#lockRows(table, 'TRUE');
       return { refused: (await this.#countDeadlocks()) - before, rewritten: 0 };
