@@ -10,8 +10,8 @@ import {
 import { SCHEMA, statements } from '../products/galera/clients.ts';
 import { eventually } from '../products/http-api.ts';
 import { connectTo, type MysqlProduct, queryOnce } from '../products/mysql-session.ts';
-import { sqlClients, type SqlDatabase } from '../products/sql-clients.ts';
-import type { Session } from '../products/sql-session.ts';
+import { sqlClients } from '../products/sql-clients.ts';
+import type { Session, SqlDatabase } from '../products/sql-session.ts';
 import { untilAllSee } from './shared/separate-servers.ts';
 
 const OWN_DATABASE = 'labrys';

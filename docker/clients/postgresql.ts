@@ -1,11 +1,11 @@
 import { defineClient, type Node, type SystemContext } from 'labrys';
 import { leadersAmong } from '../products/http-api.ts';
-import { clientsOf, SCHEMA } from '../products/postgresql/clients.ts';
+import { clientsOf, SCHEMA, swarmWorkloads } from '../products/postgresql/clients.ts';
 import { connectTo, OWN_SCHEMA } from '../products/postgresql/connection.ts';
 import postgresql, { ask } from '../products/postgresql/system.ts';
 import { onlyPrimary } from './shared/separate-servers.ts';
 
-const { ready, version, packages, swarmWorkloads, options = {} } = postgresql;
+const { ready, version, packages, options = {} } = postgresql;
 
 /**
  * The client for PostgreSQL. It supports a single server or a primary with standbys, and creates its tables in a
@@ -14,7 +14,9 @@ const { ready, version, packages, swarmWorkloads, options = {} } = postgresql;
 export default defineClient({
   ports: { sql: 5432 },
   options: Object.fromEntries(
-    Object.entries(options).filter(([name]) => ['isolation', 'reads'].includes(name)),
+    Object.entries(options)
+      .filter(([name]) => ['isolation', 'reads'].includes(name))
+      .map(([name, option]) => [name, { ...option, variations: [] }]),
   ),
   packages,
   account({ env }) {
@@ -42,8 +44,7 @@ export default defineClient({
   },
   leaders: (nodes, context) => leadersAmong(nodes, (node) => isPrimary(node, context)),
   clients: clientsOf({ hasFailover: true }).filter(({ workload }) => workload !== 'sessions'),
-  swarmWorkloads: (given) =>
-    (typeof swarmWorkloads === 'function' ? swarmWorkloads(given) : []).filter((name) => name !== 'sessions'),
+  swarmWorkloads,
 });
 
 const isPrimary = async (node: Node, context: SystemContext): Promise<boolean> =>

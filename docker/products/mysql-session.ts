@@ -8,8 +8,7 @@ import {
   parseAddress,
   type SystemContext,
 } from 'labrys';
-import type { SqlDatabase } from './sql-clients.ts';
-import { type Row, type Session, sessionOf, untilAborted } from './sql-session.ts';
+import { type Row, type Session, sessionOf, type SqlDatabase, untilAborted } from './sql-session.ts';
 
 /**
  * The timeout for connecting, including the handshake. The kernel of a paused node accepts connections, but its server
@@ -22,7 +21,7 @@ const CONNECT_MS = 2_000;
  */
 const CORRUPTIONS = new Set<unknown>([1034, 1194, 1195, 1712, 1817, 1877]);
 /** The errors, other than a product's conflicts and rejections, that concurrent transactions cause without a fault. */
-const EXPECTED = ['ER_DUP_ENTRY', 'ER_CHECKREAD', 'ER_QUERY_INTERRUPTED'];
+const EXPECTED = ['ER_DUP_ENTRY', 'ER_CHECKREAD', 'ER_QUERY_INTERRUPTED', 'ER_TABLE_DEF_CHANGED'];
 
 /**
  * Describes the differences between products that speak the MySQL protocol. Errors are given as mysql2 error codes,

@@ -8,22 +8,9 @@ import queue from 'labrys/workloads/queue';
 import register from 'labrys/workloads/register';
 import set from 'labrys/workloads/set';
 import uniqueIds from 'labrys/workloads/unique-ids';
-import type { Query, Row } from './sql-session.ts';
-import { pacerOf } from './sql-variations.ts';
-
-/** The interface through which one client process uses a SQL database. */
-export interface SqlDatabase {
-  /** Runs one statement that modifies data. */
-  write(sql: string, values: readonly unknown[], signal: AbortSignal): Promise<readonly Row[]>;
-  /** Runs one read-only statement. */
-  read(sql: string, values: readonly unknown[], signal: AbortSignal): Promise<readonly Row[]>;
-  transaction<T>(
-    act: (query: Query) => Promise<T>,
-    signal: AbortSignal,
-    options?: { readonly readOnly?: boolean },
-  ): Promise<T>;
-  close(): void;
-}
+import { type Access, type Execute, type SqlDialect, StatementRunner } from './sql-forms.ts';
+import type { SqlDatabase } from './sql-session.ts';
+import { pacerOf, WORKLOAD_TABLES } from './sql-variations.ts';
 
 /**
  * The tables whose definitions are the same in every product. The remaining tables need product-specific types; see
@@ -63,110 +50,138 @@ export interface Statements {
   readonly nextId: string;
 }
 
-/**
- * Returns the clients for all workloads on a SQL database.
- *
- * @param openQueue opens the database for the `queue` workload. The default is `open`.
- */
+export interface SqlClientOptions {
+  /** Opens the database for the `queue` workload, if that differs from the others. */
+  readonly openQueue?: (connection: Connection) => SqlDatabase;
+  /** Returns the product's forms of statements. Without them, the clients always send the same statements. */
+  readonly dialect?: (connection: Connection) => SqlDialect;
+}
+
+const { register: REGISTERS, set: ELEMENTS, counter: COUNTERS, bank: ACCOUNTS } = WORKLOAD_TABLES;
+const { 'list-append': LISTS, predicates: ITEMS } = WORKLOAD_TABLES;
+
+/** Returns the clients for all workloads on a SQL database. */
 export function sqlClients(
   statements: Statements,
   open: (connection: Connection) => SqlDatabase,
-  openQueue = open,
+  { openQueue = open, dialect }: SqlClientOptions = {},
 ): readonly ClientBinding[] {
-  const on = clientsOn((connection) => withPauses(open(connection), connection));
+  const on = clientsOn(
+    (connection) =>
+      new StatementRunner(
+        withPauses(open(connection), connection),
+        connection,
+        connection.settings.forms && dialect?.(connection),
+      ),
+  );
   return [
     on(register, (db) => ({
-      async read({ key, signal }) {
-        const [row] = await db.read('SELECT value FROM registers WHERE name = $1', [key], signal);
+      async read(call) {
+        const [row] = await db.run({ kind: 'select', table: REGISTERS }, [call.key], call);
         return row === undefined ? null : (row['value'] as number);
       },
-      async write({ key, value, signal }) {
-        await db.write(statements.writeRegister, [key, value], signal);
+      async write(call) {
+        const access: Access = { kind: 'upsert', table: REGISTERS, usual: statements.writeRegister };
+        await db.run(access, [call.key, call.value], call);
       },
-      delete: async ({ key, signal }) =>
-        void (await db.write('DELETE FROM registers WHERE name = $1', [key], signal)),
-      async cas({ key, value: [from, to], signal }) {
-        return (await db.write(statements.compareAndSet, [key, from, to], signal)).length === 1;
+      delete: async (call) => void (await db.run({ kind: 'delete', table: REGISTERS }, [call.key], call)),
+      async cas(call) {
+        const access: Access = {
+          kind: 'update',
+          table: REGISTERS,
+          test: ' AND value = $2',
+          usual: statements.compareAndSet,
+        };
+        return (await db.run(access, [call.key, ...call.value], call)).length === 1;
       },
     })),
     on(set, (db) => ({
-      async add({ key, value, signal }) {
-        await db.write('INSERT INTO elements VALUES ($1, $2)', [key, value], signal);
-      },
-      async read({ key, signal }) {
-        const rows = await db.read('SELECT element FROM elements WHERE name = $1', [key], signal);
+      add: async (call) =>
+        void (await db.run({ kind: 'insert', table: ELEMENTS }, [call.key, call.value], call)),
+      async read(call) {
+        const rows = await db.run({ kind: 'select', table: ELEMENTS }, [call.key], call);
         return rows.map(({ element }) => element as number);
       },
     })),
     // Runs each micro-operation as one statement, with all statements in the same transaction.
     on(listAppend, (db) => ({
-      txn: ({ value: steps, signal }) =>
+      txn: (call) =>
         db.transaction(
-          async (query) => {
+          LISTS,
+          call.value.every(([f]) => f === 'r'),
+          call,
+          async (execute) => {
             const results: MicroOperation[] = [];
-            for (const step of steps) {
+            for (const step of call.value) {
               const [f, key, element] = step;
               if (f === 'r') {
-                const [row] = await query(statements.readList, [key]);
-                const elements = row?.['elements'] ?? [];
-                const list = typeof elements === 'string' ? (JSON.parse(elements) as unknown) : elements;
-                results.push([f, key, list as number[]]);
+                const [row] = await execute({ kind: 'select', table: LISTS, usual: statements.readList }, [
+                  key,
+                ]);
+                results.push([f, key, listIn(row?.['elements'] ?? [])]);
               } else {
-                await query(statements.appendToList, [key, element]);
+                await execute({ kind: 'upsert', table: LISTS, usual: statements.appendToList }, [
+                  key,
+                  element,
+                ]);
                 results.push(step);
               }
             }
             return results;
           },
-          signal,
-          { readOnly: steps.every(([f]) => f === 'r') },
         ),
     })),
     on(predicates, (db) => ({
-      txn: ({ key, value: steps, signal }) =>
-        db.transaction(async (query) => {
+      txn: (call) =>
+        db.transaction(ITEMS, false, call, async (execute) => {
           const results: PredicateStep[] = [];
-          for (const step of steps) results.push(await onRows(query, key, step));
+          for (const step of call.value) results.push(await onRows(execute, call.key, step));
           return results;
-        }, signal),
+        }),
     })),
     on(counter, (db) => ({
-      async read({ key, signal }) {
-        const [row] = await db.read('SELECT sum FROM counters WHERE name = $1', [key], signal);
+      async read(call) {
+        const [row] = await db.run({ kind: 'select', table: COUNTERS }, [call.key], call);
         return (row?.['sum'] ?? 0) as number;
       },
-      async add({ key, value, signal }) {
-        await db.write(statements.addToCounter, [key, value], signal);
+      async add(call) {
+        await db.run(
+          { kind: 'upsert', table: COUNTERS, usual: statements.addToCounter },
+          [call.key, call.value],
+          call,
+        );
       },
     })),
     // A transfer reads both balances, computes the new ones, and writes them, as many applications do.
-    on(bank, (db) => {
-      const balances = 'SELECT number, balance FROM accounts WHERE bank = $1';
-      return {
-        async read({ key, value: accounts, signal }) {
-          const rows = await db.read(balances, [key], signal);
-          const stored = new Map(rows.map(({ number, balance }) => [number, balance as number]));
-          return Array.from({ length: accounts }, (_, account) => stored.get(account) ?? INITIAL_BALANCE);
-        },
-        transfer: ({ key, value: [from, to, amount], signal }) =>
-          db.transaction(async (query) => {
-            const balanceOf = async (account: number): Promise<number> => {
-              const [row] = await query(`${balances} AND number = $2`, [key, account]);
-              return (row?.['balance'] ?? INITIAL_BALANCE) as number;
-            };
-            const [source, target] = [(await balanceOf(from)) - amount, (await balanceOf(to)) + amount];
-            if (source < 0) return false;
-            // Lock the rows in the same order in all transactions, which prevents deadlocks.
-            const changes = [
-              [from, source],
-              [to, target],
-            ].toSorted(([a = 0], [b = 0]) => a - b);
-            for (const [account, balance] of changes)
-              await query(statements.writeAccount, [key, account, balance]);
-            return true;
-          }, signal),
-      };
-    }),
+    on(bank, (db) => ({
+      async read(call) {
+        const rows = await db.run({ kind: 'select', table: ACCOUNTS }, [call.key], call);
+        const stored = new Map(rows.map(({ number, balance }) => [number, balance as number]));
+        return Array.from({ length: call.value }, (_, account) => stored.get(account) ?? INITIAL_BALANCE);
+      },
+      transfer: (call) =>
+        db.transaction(ACCOUNTS, false, call, async (execute) => {
+          const {
+            key,
+            value: [from, to, amount],
+          } = call;
+          const account = { table: ACCOUNTS, hasSubkey: true };
+          const balanceOf = async (number: number): Promise<number> => {
+            const [row] = await execute({ kind: 'select', ...account }, [key, number]);
+            return (row?.['balance'] ?? INITIAL_BALANCE) as number;
+          };
+          const [source, target] = [(await balanceOf(from)) - amount, (await balanceOf(to)) + amount];
+          if (source < 0) return false;
+          // Lock the rows in the same order in all transactions, which prevents deadlocks.
+          const changes = [
+            [from, source],
+            [to, target],
+          ].toSorted(([a = 0], [b = 0]) => a - b);
+          for (const change of changes)
+            await execute({ kind: 'upsert', ...account, usual: statements.writeAccount }, [key, ...change]);
+          return true;
+        }),
+    })),
     clientsOn(openQueue)(queue, (db) => ({
       async enqueue({ key, value, signal }) {
         await db.write('INSERT INTO jobs (queue, element) VALUES ($1, $2)', [key, value], signal);
@@ -176,7 +191,7 @@ export function sqlClients(
         return row === undefined ? null : (row['element'] as number);
       },
     })),
-    on(uniqueIds, (db) => ({
+    clientsOn(open)(uniqueIds, (db) => ({
       async generate({ signal }) {
         const [row] = await db.write(statements.nextId, [], signal);
         return Number(row?.['id']);
@@ -185,12 +200,18 @@ export function sqlClients(
   ];
 }
 
+/** Converts a list, which is an array, JSON text, or the same text without its brackets. */
+function listIn(stored: unknown): number[] {
+  if (typeof stored !== 'string') return stored as number[];
+  return JSON.parse(stored.startsWith('[') ? stored : `[${stored}]`) as number[];
+}
+
 /** Executes one step of a transaction in the `predicates` workload, and returns the step with its result. */
-async function onRows(query: Query, collection: Key, step: PredicateStep): Promise<PredicateStep> {
+async function onRows(execute: Execute, collection: Key, step: PredicateStep): Promise<PredicateStep> {
   if (step[0] === 'rp') {
     const [, divisor, remainder] = step[1];
-    const select = 'SELECT name, value FROM items WHERE collection = $1 AND value % $2 = $3';
-    const rows = await query(select, [collection, divisor, remainder]);
+    const select: Access = { kind: 'select', table: ITEMS, test: ' AND value % $2 = $3' };
+    const rows = await execute(select, [collection, divisor, remainder]);
     return [
       'rp',
       step[1],
@@ -198,16 +219,15 @@ async function onRows(query: Query, collection: Key, step: PredicateStep): Promi
     ];
   }
   const [f, name, value] = step;
+  const item = { table: ITEMS, hasSubkey: true };
   if (f === 'insert') {
-    await query('INSERT INTO items VALUES ($1, $2, $3)', [collection, name, value]);
+    await execute({ kind: 'insert', ...item }, [collection, name, value]);
     return step;
   }
-  const where = 'WHERE collection = $1 AND name = $2';
-  const [row] = await query(`SELECT value FROM items ${where}`, [collection, name]);
+  const [row] = await execute({ kind: 'select', ...item }, [collection, name]);
   if (f === 'r') return [f, name, (row?.['value'] ?? null) as number | null];
   if (row === undefined) throw new NotApplied('the row does not exist');
-  if (f === 'w') await query(`UPDATE items SET value = $3 ${where}`, [collection, name, value]);
-  else await query(`DELETE FROM items ${where}`, [collection, name]);
+  await execute({ kind: f === 'w' ? 'update' : 'delete', ...item }, [collection, name, value]);
   return step;
 }
 

@@ -23,6 +23,20 @@ export interface Session {
   close(): void;
 }
 
+/** The interface through which one client process uses a SQL database. */
+export interface SqlDatabase {
+  /** Runs one statement that modifies data. */
+  write(sql: string, values: readonly unknown[], signal: AbortSignal): Promise<readonly Row[]>;
+  /** Runs one read-only statement. */
+  read(sql: string, values: readonly unknown[], signal: AbortSignal): Promise<readonly Row[]>;
+  transaction<T>(
+    act: (query: Query) => Promise<T>,
+    signal: AbortSignal,
+    options?: { readonly readOnly?: boolean },
+  ): Promise<T>;
+  close(): void;
+}
+
 /** Adapts one connection of a database client library for use by {@link sessionOf}. */
 export interface Driver {
   readonly closed: boolean;

@@ -1,5 +1,5 @@
 /** The options that a swarm uses to vary the load and the data of any SQL database. */
-import { type Connection, seeded, type Settings, type SystemOption } from 'labrys';
+import { type Connection, seeded, type SystemOption } from 'labrys';
 
 /** The fraction of statements after which a client pauses. */
 const PAUSED_FRACTION = 0.1;
@@ -30,17 +30,6 @@ export function pacerOf({ settings, process, time }: Connection): (signal: Abort
   };
 }
 
-/**
- * The `ballast` option, which adds filler rows to a table (see {@link ballastStatement}). On a small table, a
- * maintenance command finishes before any transaction can overlap it.
- */
-export const ballastOption: SystemOption = {
-  about: 'the number of extra rows in the workload’s table, which make maintenance commands take time',
-  default: '0',
-  choices: ['0', '10000', '100000', '1000000'],
-  variations: ['0', '100000', '100000', '100000'],
-};
-
 /** A table in which the clients of {@link sqlClients} store their data. */
 export interface WorkloadTable {
   readonly name: string;
@@ -48,33 +37,30 @@ export interface WorkloadTable {
   readonly key: string;
   /** The second column of the table's primary key, if the primary key is composite. */
   readonly subkey?: string;
+  /** The column that holds what operations write. In `elements`, it is also the {@link subkey}. */
+  readonly value: string;
 }
 
 /** Maps the name of each workload to its table. */
-export const WORKLOAD_TABLES: Readonly<Record<string, WorkloadTable>> = {
-  register: { name: 'registers', key: 'name' },
-  set: { name: 'elements', key: 'name', subkey: 'element' },
-  'list-append': { name: 'lists', key: 'name' },
-  predicates: { name: 'items', key: 'collection', subkey: 'name' },
-  counter: { name: 'counters', key: 'name' },
-  bank: { name: 'accounts', key: 'bank', subkey: 'number' },
-};
+export const WORKLOAD_TABLES = {
+  register: { name: 'registers', key: 'name', value: 'value' },
+  set: { name: 'elements', key: 'name', subkey: 'element', value: 'element' },
+  'list-append': { name: 'lists', key: 'name', value: 'elements' },
+  predicates: { name: 'items', key: 'collection', subkey: 'name', value: 'value' },
+  counter: { name: 'counters', key: 'name', value: 'sum' },
+  bank: { name: 'accounts', key: 'bank', subkey: 'number', value: 'balance' },
+} as const satisfies Readonly<Record<string, WorkloadTable>>;
 
-/**
- * Returns a statement that inserts the number of filler rows specified by the `ballast` option. No operation uses their
- * keys.
- *
- * @param numbers returns a table expression whose column `n` has `count` distinct values
- */
-export function ballastStatement(
-  { name, key, subkey }: WorkloadTable,
-  { options }: Pick<Settings, 'options'>,
-  numbers: (count: number) => string,
-): string {
-  const [columns, zero] = subkey === undefined ? [key, ''] : [`${key}, ${subkey}`, ', 0'];
-  const source = numbers(Number(options['ballast'] ?? 0));
-  return `INSERT INTO ${name} (${columns}) SELECT CONCAT('ballast-', n)${zero} FROM ${source}`;
-}
+/** Returns the table of a workload, or undefined if its data has no forms, filler rows or other variations. */
+export const tableOf = (workload: string): WorkloadTable | undefined =>
+  Object.hasOwn(WORKLOAD_TABLES, workload)
+    ? WORKLOAD_TABLES[workload as keyof typeof WORKLOAD_TABLES]
+    : undefined;
+
+/** Returns the columns of a table's primary key, followed by the column of its values if that is another one. */
+export const columnsOf = ({ key, subkey, value }: WorkloadTable): readonly string[] => [
+  ...new Set([key, subkey ?? key, value]),
+];
 
 /**
  * Returns the workload tables that contain rows. Throws if all are empty, because maintenance would then have no

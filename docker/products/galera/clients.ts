@@ -1,3 +1,4 @@
+import { mysqlDialect } from '../mysql-forms.ts';
 import { type MysqlProduct, ownServer } from '../mysql-session.ts';
 import { COMMON_TABLES, sqlClients, type Statements } from '../sql-clients.ts';
 
@@ -20,16 +21,21 @@ export const SCHEMA = [
 ];
 
 export const statements: Statements = {
-  writeRegister: 'INSERT INTO registers VALUES ($1, $2) ON DUPLICATE KEY UPDATE value = VALUES(value)',
+  writeRegister:
+    'INSERT INTO registers (name, value) VALUES ($1, $2) ON DUPLICATE KEY UPDATE value = VALUES(value)',
   compareAndSet: 'UPDATE registers SET value = $3 WHERE name = $1 AND value = $2',
-  addToCounter: 'INSERT INTO counters VALUES ($1, $2) ON DUPLICATE KEY UPDATE sum = sum + VALUES(sum)',
-  writeAccount: 'INSERT INTO accounts VALUES ($1, $2, $3) ON DUPLICATE KEY UPDATE balance = VALUES(balance)',
+  addToCounter:
+    'INSERT INTO counters (name, sum) VALUES ($1, $2) ON DUPLICATE KEY UPDATE sum = sum + VALUES(sum)',
+  writeAccount:
+    'INSERT INTO accounts (bank, number, balance) VALUES ($1, $2, $3) ON DUPLICATE KEY UPDATE balance = VALUES(balance)',
   appendToList:
-    "INSERT INTO lists VALUES ($1, $2) ON DUPLICATE KEY UPDATE elements = CONCAT(elements, ',', VALUES(elements))",
+    "INSERT INTO lists (name, elements) VALUES ($1, $2) ON DUPLICATE KEY UPDATE elements = CONCAT(elements, ',', VALUES(elements))",
   readList: "SELECT CONCAT('[', elements, ']') AS elements FROM lists WHERE name = $1",
   dequeue: 'DELETE FROM jobs WHERE queue = $1 ORDER BY id LIMIT 1 RETURNING element',
   nextId: 'INSERT INTO ids VALUES () RETURNING id',
 };
 
 /** Every server accepts writes, so each client uses the server on its own node. */
-export const clients = sqlClients(statements, (connection) => ownServer(GALERA, connection));
+export const clients = sqlClients(statements, (connection) => ownServer(GALERA, connection), {
+  dialect: mysqlDialect,
+});

@@ -1,5 +1,7 @@
 import { defineSystem, type Node } from 'labrys';
 import { debianVersions } from '../debian-image.ts';
+import { mysqlForms } from '../mysql-forms.ts';
+import { schemaOptions, variedSchema, verifierOf } from '../mysql-schema.ts';
 import { connectTo, queryOnce } from '../mysql-session.ts';
 import { runAs } from '../run-as.ts';
 import { clients, GALERA, SCHEMA } from './clients.ts';
@@ -26,6 +28,7 @@ export default defineSystem({
       choices: ['0', '1', '3', '7'],
     },
     version: versions.option,
+    ...schemaOptions,
   },
   packages: () => ['mysql2@3'],
   recipe: (self, members, settings) => ({
@@ -49,12 +52,15 @@ export default defineSystem({
     const [row] = await queryOnce(GALERA, node, 'SELECT version() AS version', context);
     return /[\d.]+/.exec(String(row?.['version']))?.[0];
   },
-  async setup([first], { settings, signal }) {
+  async setup([first], { settings, signal }, workload = '') {
     const session = await connectTo(GALERA, first as Node, settings, signal);
-    for (const table of SCHEMA) await session.query(table, [], signal);
+    for (const statement of [...SCHEMA, ...variedSchema(workload, settings)])
+      await session.query(statement, [], signal);
     session.close();
   },
+  verify: verifierOf((node, { signal }) => connectTo(GALERA, node, { options: {} }, signal)),
   clients,
+  forms: mysqlForms,
   // A swarm uses only these workloads, because Galera is expected to fail the others. Transactions on different servers
   // are not serializable at any isolation level, and the queue is not FIFO.
   swarmWorkloads: ({ isolation }) => [

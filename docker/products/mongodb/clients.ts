@@ -1,5 +1,5 @@
 import type { Key, MicroOperation } from 'knossos-js';
-import { clientsOn } from 'labrys';
+import { type Call, clientsOn } from 'labrys';
 import bank, { INITIAL_BALANCE } from 'labrys/workloads/bank';
 import counter from 'labrys/workloads/counter';
 import listAppend from 'labrys/workloads/list-append';
@@ -7,16 +7,7 @@ import register from 'labrys/workloads/register';
 import set from 'labrys/workloads/set';
 import uniqueIds from 'labrys/workloads/unique-ids';
 import { ReplicaSet } from './connection.ts';
-
-/**
- * A stored document. Each object of a workload is a single document, because only reads of a single document can be
- * linearizable.
- */
-interface Stored {
-  readonly _id: Key;
-  readonly value?: number;
-  readonly elements?: readonly number[];
-}
+import { type Change, Documents, type Stored, transactionOn } from './forms.ts';
 
 /** The collections that these clients use. */
 export const COLLECTIONS = ['registers', 'sets', 'counters', 'ids', 'lists', 'accounts'];
@@ -25,57 +16,40 @@ const upsert = { upsert: true };
 
 const on = clientsOn((connection) => new ReplicaSet(connection));
 
+const read = (members: ReplicaSet, name: string, call: Call): Promise<Stored | null> =>
+  members.read((db) => new Documents(db, name, call).read(call.key), call.signal);
+
+const write = <T>(
+  members: ReplicaSet,
+  name: string,
+  call: Call,
+  act: (documents: Documents) => Promise<T>,
+): Promise<T> => members.write((db) => act(new Documents(db, name, call)), call.signal);
+
+/**
+ * Adds to a document, possibly in a transaction of its own. Other operations do not have that form, because a transaction
+ * that changes nothing need not be linearizable.
+ */
+function add(members: ReplicaSet, name: string, call: Call, change: Change): Promise<void> {
+  const run = call.form({ plain: write, 'explicit-transaction': transactionOn });
+  return run(members, name, call, (documents) => documents.upsert(call.key, change));
+}
+
 const registerClient = on(register, (members) => ({
-  async read({ key, signal }) {
-    const found = await members.read(
-      (db) => db.collection<Stored>('registers').findOne({ _id: key }),
-      signal,
-    );
-    return found?.value ?? null;
-  },
-  async write({ key, value, signal }) {
-    await members.write(
-      (db) => db.collection<Stored>('registers').updateOne({ _id: key }, { $set: { value } }, upsert),
-      signal,
-    );
-  },
-  async delete({ key, signal }) {
-    await members.write((db) => db.collection<Stored>('registers').deleteOne({ _id: key }), signal);
-  },
-  async cas({ key, value: [from, value], signal }) {
-    const before = await members.write(
-      (db) =>
-        db.collection<Stored>('registers').findOneAndUpdate({ _id: key, value: from }, { $set: { value } }),
-      signal,
-    );
-    return before !== null;
-  },
+  read: async (call) => (await read(members, 'registers', call))?.value ?? null,
+  write: (call) => write(members, 'registers', call, (all) => all.upsert(call.key, ['set', call.value])),
+  delete: (call) => write(members, 'registers', call, (all) => all.delete(call.key)),
+  cas: (call) => write(members, 'registers', call, (all) => all.compareAndSet(call.key, ...call.value)),
 }));
 
 const setClient = on(set, (members) => ({
-  async add({ key, value, signal }) {
-    await members.write(
-      (db) => db.collection<Stored>('sets').updateOne({ _id: key }, { $push: { elements: value } }, upsert),
-      signal,
-    );
-  },
-  async read({ key, signal }) {
-    const found = await members.read((db) => db.collection<Stored>('sets').findOne({ _id: key }), signal);
-    return found?.elements ?? [];
-  },
+  add: (call) => add(members, 'sets', call, ['append', call.value]),
+  read: async (call) => (await read(members, 'sets', call))?.elements ?? [],
 }));
 
 const counterClient = on(counter, (members) => ({
-  async add({ key, value, signal }) {
-    await members.write(
-      (db) => db.collection<Stored>('counters').updateOne({ _id: key }, { $inc: { value } }, upsert),
-      signal,
-    );
-  },
-  async read({ key, signal }) {
-    const found = await members.read((db) => db.collection<Stored>('counters').findOne({ _id: key }), signal);
-    return found?.value ?? 0;
-  },
+  add: (call) => add(members, 'counters', call, ['add', call.value]),
+  read: async (call) => (await read(members, 'counters', call))?.value ?? 0,
 }));
 
 const uniqueIdsClient = on(uniqueIds, (members) => ({
@@ -93,22 +67,19 @@ const uniqueIdsClient = on(uniqueIds, (members) => ({
 
 /** Runs each micro-operation as one command, with all commands in the same transaction. */
 const listAppendClient = on(listAppend, (members) => ({
-  txn: ({ value: steps, signal }) =>
-    members.transaction(async (db, session) => {
-      const lists = db.collection<Stored>('lists');
+  txn: (call) =>
+    transactionOn(members, 'lists', call, async (lists) => {
       const results: MicroOperation[] = [];
-      for (const step of steps) {
-        const [f, _id, element] = step;
-        if (f === 'r') {
-          const found = await lists.findOne({ _id }, { session });
-          results.push([f, _id, found?.elements ?? []]);
-        } else {
-          await lists.updateOne({ _id }, { $push: { elements: element as number } }, { ...upsert, session });
+      for (const step of call.value) {
+        const [f, key, element] = step;
+        if (f === 'r') results.push([f, key, (await lists.read(key))?.elements ?? []]);
+        else {
+          await lists.upsert(key, ['append', element as number]);
           results.push(step);
         }
       }
       return results;
-    }, signal),
+    }),
 }));
 
 /**
@@ -128,19 +99,20 @@ const bankClient = on(bank, (members) => {
         const balances = new Map(found.map(({ _id, value }) => [_id, value]));
         return all.map((id) => balances.get(id) ?? INITIAL_BALANCE);
       }, signal),
-    transfer: ({ key, value: [from, to, amount], signal }) =>
-      members.transaction(async (db, session) => {
-        const stored = db.collection<Stored>('accounts');
+    transfer: (call) =>
+      transactionOn(members, 'accounts', call, async (accounts) => {
+        const {
+          key,
+          value: [from, to, amount],
+        } = call;
         const balanceOf = async (account: number): Promise<number> =>
-          (await stored.findOne({ _id: idOf(key, account) }, { session }))?.value ?? INITIAL_BALANCE;
+          (await accounts.read(idOf(key, account)))?.value ?? INITIAL_BALANCE;
         const [source, target] = [(await balanceOf(from)) - amount, (await balanceOf(to)) + amount];
         if (source < 0) return false;
-        const put = (account: number, value: number) =>
-          stored.updateOne({ _id: idOf(key, account) }, { $set: { value } }, { ...upsert, session });
-        await put(from, source);
-        await put(to, target);
+        await accounts.upsert(idOf(key, from), ['set', source]);
+        await accounts.upsert(idOf(key, to), ['set', target]);
         return true;
-      }, signal),
+      }),
   };
 });
 

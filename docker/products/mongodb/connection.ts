@@ -1,4 +1,13 @@
-import type { ClientSession, Db, Document, Long, MongoClient, MongoClientOptions, Timestamp } from 'mongodb';
+import type {
+  ClientSession,
+  Collection,
+  Db,
+  Document,
+  Long,
+  MongoClient,
+  MongoClientOptions,
+  Timestamp,
+} from 'mongodb';
 import {
   type Connection,
   deadline,
@@ -13,7 +22,7 @@ import { untilAborted } from '../sql-session.ts';
 import { SET } from './config.ts';
 import { isVersion42 } from './versions.ts';
 
-export type { ClientSession, Db, Document, Long, Timestamp };
+export type { ClientSession, Collection, Db, Document, Long, MongoClient, Timestamp };
 
 /**
  * The connection timeout. It is long enough for any live node, because the kernel accepts connections even while the

@@ -1,6 +1,7 @@
 import { defineSystem, type Member, type Node, type SystemContext } from 'labrys';
 import { clients, COLLECTIONS } from './clients.ts';
 import { commandOnce, DATABASE, type Document, helloOf, withClient, expectedErrors } from './connection.ts';
+import { forms } from './forms.ts';
 import {
   hasTransactions,
   MAINTENANCE_TIMEOUT_MS,
@@ -11,6 +12,7 @@ import {
   serverPaths,
   version,
 } from './server.ts';
+import { prepareCollection } from './stored-data.ts';
 
 const [CONFIG_SERVER, ROUTER] = ['config', 'router'];
 /** The smallest cluster consists of the config server, the router and two shards. */
@@ -73,7 +75,7 @@ export const sharded = defineSystem({
     if (!ismaster) throw new Error('it does not accept writes yet');
   },
   version,
-  async setup(nodes, context) {
+  async setup(nodes, context, workload = '') {
     const [, router, ...shards] = nodes as [Node, Node, ...Node[]];
     const cluster = { router, shards, moves: 0 };
     for (const node of nodes) clusters.set(node, cluster);
@@ -82,6 +84,7 @@ export const sharded = defineSystem({
     await run({ enableSharding: DATABASE });
     for (const name of COLLECTIONS)
       await run({ shardCollection: `${DATABASE}.${name}`, key: { _id: 'hashed' } });
+    await prepareCollection(router, context, workload);
   },
   roles: {
     names: [CONFIG_SERVER, ROUTER, 'shard'],
@@ -100,6 +103,7 @@ export const sharded = defineSystem({
     }),
   }),
   clients,
+  forms,
   expectedErrors,
   promises: ['linearizable', 'snapshot-isolation'],
 });

@@ -3,6 +3,7 @@ import { tokensOption } from '../session-tokens.ts';
 import { clients } from './clients.ts';
 import { FIRST_FOLDER, SET } from './config.ts';
 import { commandOnce, type Hello, helloOf, expectedErrors } from './connection.ts';
+import { forms } from './forms.ts';
 import { membership } from './membership.ts';
 import {
   compact,
@@ -15,6 +16,7 @@ import {
 } from './server.ts';
 import { causalSessionsClient, promisesToSessions } from './sessions.ts';
 import { sharded } from './sharded.ts';
+import { ballast, createIndex, prepareCollection, verify } from './stored-data.ts';
 import { isVersion42 } from './versions.ts';
 import { watchClient } from './watch.ts';
 
@@ -39,7 +41,9 @@ export default defineSystem({
         'in the workload sessions, which reads on the client’s node. majority: only data that a majority has; local: the latest data',
       default: 'majority',
       choices: ['majority', 'local'],
+      variations: ['majority', 'majority', 'local'],
     },
+    ballast,
     tokens: tokensOption,
   },
   packages,
@@ -78,7 +82,7 @@ export default defineSystem({
     if (hello.isreplicaset !== true || (await hasJoined(node, context))) requireMember(hello);
   },
   version,
-  async setup(nodes, context) {
+  async setup(nodes, context, workload = '') {
     const config = {
       _id: SET,
       members: nodes.map(({ name, member }, i) => {
@@ -104,10 +108,12 @@ export default defineSystem({
     let primary: Leader | undefined;
     while ((primary = (await findPrimaries(nodes, context))[0]) === undefined)
       await context.time.sleep(50, context.signal);
+    const writable = nodes.find(({ name }) => name === primary.node) as Node;
     // In MongoDB 4.2, a transaction cannot create a collection.
-    if (isVersion42(context.settings))
-      await createCollections(nodes.find(({ name }) => name === primary.node) as Node, context);
+    if (isVersion42(context.settings)) await createCollections(writable, context);
+    await prepareCollection(writable, context, workload);
   },
+  verify,
   leaders: findPrimaries,
   roles: {
     names: ['secondary'],
@@ -119,6 +125,7 @@ export default defineSystem({
   membership,
   admin: {
     compact: { about: 'rewrite the collections of one server, and release their unused space', run: compact },
+    'create-index': createIndex,
     'step-down': {
       about: 'make the primary a secondary, so that another server is elected',
       atLeader: true,
@@ -136,8 +143,9 @@ export default defineSystem({
     },
   },
   clients: [...clients, causalSessionsClient, watchClient],
-  // MongoDB's transactions read from a snapshot, so they provide snapshot isolation but not serializability.
+  forms,
   expectedErrors,
+  // MongoDB's transactions read from a snapshot, so they provide snapshot isolation but not serializability.
   promises: (options, workload) =>
     workload === 'sessions' ? promisesToSessions(options) : ['linearizable', 'snapshot-isolation'],
 });

@@ -1,10 +1,16 @@
-import type { AdminOperation } from 'labrys';
+import { type AdminOperation, deadline } from 'labrys';
+import { ignoreUnlessViolation } from '../ballast.ts';
+import { checkTable } from '../mysql-schema.ts';
 import { connectTo } from '../mysql-session.ts';
+import { amidBulkChanges } from '../sql-ballast.ts';
 import { tablesInUse, type WorkloadTable } from '../sql-variations.ts';
 import type { Row } from '../sql-session.ts';
 import { ADMIN } from './clients.ts';
 
 type Ask = (sql: string) => Promise<readonly Row[]>;
+
+/** The time after the start of a command at which the check of its result is abandoned, in ms. */
+const CHECKED_MS = 15_000;
 
 /**
  * Maintenance commands that an administrator would run on a live database. They are sent to the primary. If there are
@@ -15,7 +21,7 @@ export const admin: Readonly<Record<string, AdminOperation>> = {
   optimize: onTables('rebuild the workload’s table while clients use it', async (ask, { name }) => {
     const idOf = async (): Promise<string> => {
       const [row] = await ask(
-        `SELECT table_id AS id FROM information_schema.innodb_tables WHERE name = 'test/${name}'`,
+        `SELECT MAX(table_id) AS id FROM information_schema.innodb_tables WHERE name = 'test/${name}' OR name LIKE 'test/${name}#%'`,
       );
       return String(row?.['id']);
     };
@@ -36,10 +42,22 @@ export const admin: Readonly<Record<string, AdminOperation>> = {
       return `${name}: the index was ${had ? 'dropped' : 'added'}`;
     },
   ),
+  'add-column': onTables(
+    'add a column to the workload’s table, instantly if the server can, or drop the column that was added last time',
+    async (ask, { name }) => {
+      const hasColumn = async (): Promise<boolean> =>
+        (await ask(`SHOW COLUMNS FROM ${name} LIKE 'extra'`)).length > 0;
+      const had = await hasColumn();
+      await ask(`ALTER TABLE ${name} ${had ? 'DROP extra' : 'ADD extra int DEFAULT 1'}`);
+      if ((await hasColumn()) === had) throw new Error(`the columns of ${name} have not changed`);
+      return `${name}: the column was ${had ? 'dropped' : 'added'}`;
+    },
+  ),
 };
 
 /**
- * Returns an admin operation that applies `change` to every table that the workload uses.
+ * Returns an admin operation that applies `change` to every table that the workload uses, amid bulk changes, and checks the
+ * table afterward.
  *
  * @param change changes one table, and returns a description of the observed effect
  */
@@ -50,20 +68,29 @@ function onTables(
   return {
     about,
     atLeader: true,
-    async run(at, { signal }) {
-      const session = await connectTo(ADMIN, at, { options: {} }, signal);
+    async run(at, context) {
+      const { time, signal } = context;
+      using checked = deadline(time, CHECKED_MS, signal);
+      using sessions = new DisposableStack();
+      const open = async (isolation: string) => {
+        const one = sessions.adopt(await connectTo(ADMIN, at, { options: { isolation } }, signal), (opened) =>
+          opened.close(),
+        );
+        await one.query('USE test', [], signal);
+        return one;
+      };
+      const [session, other] = [await open('repeatable-read'), await open('read-committed')];
       const ask: Ask = (sql) => session.query(sql, [], signal);
-      try {
-        await ask('USE test');
-        // Limit the wait for the table's lock, because all later statements queue behind this command. The default
-        // limit is a year.
-        await ask('SET lock_wait_timeout = 2');
-        const effects: string[] = [];
-        for (const table of await tablesInUse(ask)) effects.push(await change(ask, table));
-        return effects.join('; ');
-      } finally {
-        session.close();
+      // Limit the wait for the table's lock, because all later statements queue behind this command. The default limit
+      // is a year.
+      await ask('SET lock_wait_timeout = 2');
+      const effects: string[] = [];
+      for (const table of await tablesInUse(ask)) {
+        effects.push(await amidBulkChanges(other, table, context, () => change(ask, table)));
+        // The next command might repair any damage, so look for it now.
+        await checkTable(session, table, checked.signal).catch(ignoreUnlessViolation);
       }
+      return effects.join('; ');
     },
   };
 }

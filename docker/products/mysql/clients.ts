@@ -1,3 +1,4 @@
+import { mysqlDialect } from '../mysql-forms.ts';
 import { type MysqlProduct, ownServer } from '../mysql-session.ts';
 import { COMMON_TABLES, sqlClients, type Statements } from '../sql-clients.ts';
 
@@ -21,14 +22,15 @@ export const SCHEMA = [
 ];
 
 const statements: Statements = {
-  writeRegister: 'INSERT INTO registers VALUES ($1, $2) AS new ON DUPLICATE KEY UPDATE value = new.value',
+  writeRegister:
+    'INSERT INTO registers (name, value) VALUES ($1, $2) AS new ON DUPLICATE KEY UPDATE value = new.value',
   compareAndSet: 'UPDATE registers SET value = $3 WHERE name = $1 AND value = $2',
   addToCounter:
-    'INSERT INTO counters VALUES ($1, $2) AS new ON DUPLICATE KEY UPDATE sum = counters.sum + new.sum',
+    'INSERT INTO counters (name, sum) VALUES ($1, $2) AS new ON DUPLICATE KEY UPDATE sum = counters.sum + new.sum',
   writeAccount:
-    'INSERT INTO accounts VALUES ($1, $2, $3) AS new ON DUPLICATE KEY UPDATE balance = new.balance',
+    'INSERT INTO accounts (bank, number, balance) VALUES ($1, $2, $3) AS new ON DUPLICATE KEY UPDATE balance = new.balance',
   appendToList:
-    "INSERT INTO lists VALUES ($1, $2) AS new ON DUPLICATE KEY UPDATE elements = CONCAT(lists.elements, ',', new.elements)",
+    "INSERT INTO lists (name, elements) VALUES ($1, $2) AS new ON DUPLICATE KEY UPDATE elements = CONCAT(lists.elements, ',', new.elements)",
   readList: "SELECT CONCAT('[', elements, ']') AS elements FROM lists WHERE name = $1",
   nextId: 'INSERT INTO ids VALUES ()',
   // The `queue` workload is not supported, because MySQL cannot return a row that it deletes.
@@ -36,6 +38,6 @@ const statements: Statements = {
 };
 
 /** Each client uses the server on its own node. */
-export const clients = sqlClients(statements, (connection) => ownServer(CLIENT, connection)).filter(
-  ({ workload }) => workload !== 'queue',
-);
+export const clients = sqlClients(statements, (connection) => ownServer(CLIENT, connection), {
+  dialect: mysqlDialect,
+}).filter(({ workload }) => workload !== 'queue');

@@ -1,7 +1,8 @@
-import { defineSystem, type Node, type Settings, type SystemContext } from 'labrys';
+import { defineSystem, type Node, type SystemContext } from 'labrys';
 import { eventually, leadersAmong } from '../http-api.ts';
+import { mysqlForms } from '../mysql-forms.ts';
+import { schemaOptions, variedSchema, verifierOf } from '../mysql-schema.ts';
 import { connectTo, queryOnce } from '../mysql-session.ts';
-import { ballastOption, ballastStatement, pausesOption, WORKLOAD_TABLES } from '../sql-variations.ts';
 import { admin } from './admin.ts';
 import { ADMIN, clients, SCHEMA } from './clients.ts';
 import { commandsOf, filesOf, versions } from './start.ts';
@@ -45,10 +46,19 @@ export default defineSystem({
       about: 'the isolation level of transactions, which holds only among those of one server',
       default: 'repeatable-read',
       choices: ['serializable', 'repeatable-read', 'read-committed'],
+      // Whoever asks for a workload with transactions wants to know about a particular level.
+      variations: ({ mode }, workload = '') =>
+        ['list-append', 'predicates', 'bank'].includes(workload)
+          ? []
+          : [
+              'repeatable-read',
+              'repeatable-read',
+              'read-committed',
+              ...(mode === 'multi-primary' ? [] : ['serializable']),
+            ],
     },
     version: versions.option,
-    pauses: pausesOption,
-    ballast: ballastOption,
+    ...schemaOptions,
     thresholds: {
       about:
         'small: tiny limits for the logs, the caches and messages, so that rotation, eviction and fragmentation are frequent',
@@ -85,7 +95,7 @@ export default defineSystem({
     await eventually(context, 'the first server accepts writes', () =>
       session.query('CREATE DATABASE test', [], context.signal),
     );
-    for (const statement of ['USE test', ...SCHEMA, ...ballastOf(workload, context.settings)])
+    for (const statement of ['USE test', ...SCHEMA, ...variedSchema(workload, context.settings)])
       await session.query(statement, [], context.signal);
     session.close();
     for (const node of others)
@@ -108,19 +118,30 @@ export default defineSystem({
     'a member connected to a donor to catch up':
       /group_replication_recovery' executed.*New state \w+_host='\d/,
   },
+  verify: verifierOf(async (node, { signal }) => {
+    const product = { ...ADMIN, account: { ...ADMIN.account, database: 'test' } };
+    return await connectTo(
+      { ...product, variables: () => "group_replication_consistency = 'BEFORE'" },
+      node,
+      { options: {} },
+      signal,
+    );
+  }),
   clients,
-  // A swarm omits the workloads that need serializable transactions, which MySQL does not provide by default.
-  swarmWorkloads: ['register', 'set', 'counter', 'unique-ids'],
+  forms: mysqlForms,
+  // InnoDB's repeatable read writes to the latest version of a row, so it rules out no more of the usual anomalies than
+  // read committed does.
+  promises: ({ isolation }, workload) =>
+    workload === 'list-append' ? [isolation === 'serializable' ? 'serializable' : 'read-committed'] : [],
+  swarmWorkloads: ({ isolation }) => [
+    'register',
+    'set',
+    'counter',
+    'list-append',
+    'unique-ids',
+    ...(isolation === 'serializable' ? ['bank'] : []),
+  ],
 });
-
-/** Returns the statements that add filler rows to a workload's table. The `ballast` option sets the number of rows. */
-function ballastOf(workload: string, settings: Settings): readonly string[] {
-  const table = WORKLOAD_TABLES[workload];
-  if (table === undefined || settings.options['ballast'] === '0') return [];
-  const numbers = (count: number): string =>
-    `(WITH RECURSIVE up (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM up WHERE n < ${count}) SELECT n FROM up) AS numbers`;
-  return ['SET cte_max_recursion_depth = 4294967295', ballastStatement(table, settings, numbers)];
-}
 
 /**
  * Takes a server out of offline mode, in which it rejects clients. With `fence=yes`, every server starts in that mode.

@@ -1,7 +1,13 @@
-import type { AdminOperation, Node, SystemContext } from 'labrys';
-import { tablesInUse } from '../sql-variations.ts';
-import type { Row } from '../sql-session.ts';
+import { type AdminOperation, deadline, type Node, type Random, seeded, type SystemContext } from 'labrys';
+import { ignoreUnlessViolation } from '../ballast.ts';
+import { amidBulkChanges } from '../sql-ballast.ts';
+import type { Query, Session } from '../sql-session.ts';
+import { tablesInUse, type WorkloadTable } from '../sql-variations.ts';
 import { connectTo } from './connection.ts';
+import { ballastIn, majorVersionOf } from './forms.ts';
+import { enabledIndexes, type KeyIndex, possibleIndexes } from './indexes.ts';
+import { leavesOf } from './schema.ts';
+import { checkTable } from './verify.ts';
 
 /**
  * How long a non-blocking maintenance command is run repeatedly, in ms. A single execution is not enough, because only
@@ -10,31 +16,41 @@ import { connectTo } from './connection.ts';
 const REPEAT_MS = 3_000;
 
 /**
- * The time after which the server cancels a maintenance command, in ms. Labrys stops waiting for a command after 10 s,
+ * The time after which the server cancels a maintenance command, in ms. Labrys stops waiting for a command after 20 s,
  * but closing the session does not stop the command, which could then block clients for the rest of the test.
  */
 const STATEMENT_TIMEOUT_MS = 8_000;
 
-type Ask = (sql: string) => Promise<readonly Row[]>;
+/** The time after the start of a command at which the check of its result is abandoned, in ms. */
+const CHECKED_MS = 15_000;
+
+/** One execution of a command on a table that has no partitions, or on one partition. */
+interface Execution {
+  readonly query: Query;
+  readonly leaf: string;
+  readonly table: WorkloadTable;
+  readonly random: Random;
+  readonly context: SystemContext;
+  /** Compares an index of the leaf with its rows. */
+  readonly check: (index: readonly [string, KeyIndex]) => Promise<void>;
+}
 
 interface TableCommand {
   readonly about: string;
-  readonly statements: (table: string) => readonly string[];
+  readonly run: (execution: Execution) => Promise<unknown>;
   /**
-   * How to confirm that the statements took effect. `name` identifies a table property that the statements change, and
+   * How to confirm that the command took effect. `name` identifies a table property that the command changes, and
    * `query` returns the SQL that selects this property as the column `state`.
    */
-  readonly probe: readonly [name: string, query: (table: string) => string];
-  /** True if clients can use the table while the statements run. */
+  readonly probe?: readonly [name: string, query: (table: string) => string];
+  /** True if clients can use the table while the command runs. */
   readonly isOnline?: true;
 }
 
 const ofTable = (column: string) => (table: string) =>
   `SELECT ${column}::text AS state FROM pg_class WHERE oid = '${table}'::regclass`;
-const INDEX_FILE: TableCommand['probe'] = [
-  'the file of its primary key',
-  (table) => ofTable('relfilenode')(`${table}_pkey`),
-];
+const ofPrimaryKey = (column: string) => (table: string) =>
+  `SELECT ${column}::text AS state FROM pg_class JOIN pg_index ON indexrelid = oid WHERE indrelid = '${table}'::regclass AND indisprimary`;
 
 /**
  * The commands that administrators run on a live database. `TRUNCATE` and the forms of `ALTER TABLE` that rewrite the
@@ -43,58 +59,127 @@ const INDEX_FILE: TableCommand['probe'] = [
 export const admin: Readonly<Record<string, AdminOperation>> = {
   'reindex-concurrently': onTables({
     about: 'rebuild the indexes of the workload’s table while clients use it',
-    statements: (table) => [`REINDEX TABLE CONCURRENTLY ${table}`],
-    probe: INDEX_FILE,
+    run: ({ query, leaf }) => query(`REINDEX TABLE CONCURRENTLY ${leaf}`),
+    probe: ['the file of its primary key', ofPrimaryKey('relfilenode')],
+    isOnline: true,
+  }),
+  'create-index': onTables({
+    about: 'build an index of some type while clients use the table, compare it with the table, and drop it',
+    async run({ query, leaf, table, random, context: { settings }, check }) {
+      // Half of the indexes are B-trees, because `amcheck` can compare them with every row.
+      const possible = possibleIndexes(settings.options, majorVersionOf(settings));
+      const index = random.pick([random.pick(possible), ...possible.slice(0, 1)]);
+      await query('DROP INDEX CONCURRENTLY IF EXISTS added');
+      await query(
+        `CREATE INDEX CONCURRENTLY added ON ${leaf} USING ${index[1].definition(`${table.key}::text`)}`,
+      );
+      await check(index);
+      await query('DROP INDEX CONCURRENTLY added');
+    },
     isOnline: true,
   }),
   vacuum: onTables({
     about: 'remove dead rows from the workload’s table, freeze the others, and update its statistics',
-    statements: (table) => [`VACUUM (FREEZE, ANALYZE) ${table}`],
+    run: ({ query, leaf, random, context: { settings } }) => {
+      const options = ['ANALYZE', 'INDEX_CLEANUP ON', 'DISABLE_PAGE_SKIPPING', 'INDEX_CLEANUP OFF'];
+      return query(
+        `VACUUM (FREEZE, ${random.pick(majorVersionOf(settings) >= 13 ? [...options, 'PARALLEL 1'] : options)}) ${leaf}`,
+      );
+    },
     probe: ['its oldest unfrozen transaction', ofTable('relfrozenxid')],
     isOnline: true,
   }),
   'vacuum-full': onTables({
-    about: 'rewrite the workload’s table and its indexes, while clients wait',
-    statements: (table) => [`VACUUM FULL ${table}`],
+    about: 'rewrite the workload’s table and its indexes with VACUUM FULL or CLUSTER, while clients wait',
+    async run({ query, leaf, random }) {
+      const [index] = await query(ofPrimaryKey('relname')(leaf));
+      await query(random.pick([`VACUUM FULL ${leaf}`, `CLUSTER ${leaf} USING ${String(index?.['state'])}`]));
+    },
     probe: ['its file', ofTable('relfilenode')],
   }),
   'alter-table': onTables({
-    about: 'add a column to the workload’s table, and drop it again',
-    statements: (table) => [
-      `ALTER TABLE ${table} ADD IF NOT EXISTS added int DEFAULT 1`,
-      `ALTER TABLE ${table} DROP added`,
-    ],
+    about:
+      'add a column and a constraint to the workload’s table, validate the constraint, and drop both again',
+    async run({ query, table: { name } }) {
+      await query(`ALTER TABLE ${name} ADD IF NOT EXISTS added int DEFAULT 1`);
+      await query(
+        `ALTER TABLE ${name} DROP CONSTRAINT IF EXISTS is_one, ADD CONSTRAINT is_one CHECK (added = 1) NOT VALID`,
+      );
+      await query(`ALTER TABLE ${name} VALIDATE CONSTRAINT is_one`);
+      await query(`ALTER TABLE ${name} DROP added`);
+    },
     probe: ['its highest column number', ofTable('relnatts')],
   }),
 };
 
-function onTables({ about, statements, probe: [stateName, probe], isOnline }: TableCommand): AdminOperation {
+/** Returns an operation that runs a command amid bulk changes, and checks the table afterward. */
+function onTables({ about, run, probe, isOnline }: TableCommand): AdminOperation {
   return {
     about,
     atLeader: true,
-    run: (at, context) =>
-      inSession(at, context, async (ask) => {
-        await ask(`SET statement_timeout = ${STATEMENT_TIMEOUT_MS}`);
-        const effects: string[] = [];
-        const end = context.time.now() + REPEAT_MS * 1e6;
-        for (const { name } of await tablesInUse(ask)) {
-          const stateOf = async (): Promise<string> => String((await ask(probe(name)))[0]?.['state']);
-          const before = await stateOf();
-          const run = async (): Promise<boolean> => {
-            for (const statement of statements(name)) await ask(statement);
-            return true;
-          };
-          await run();
+    async run(at, context) {
+      const { settings, time, signal } = context;
+      using checked = deadline(time, CHECKED_MS, signal);
+      using sessions = new DisposableStack();
+      const open = async (): Promise<Session> => {
+        const session = await connectTo(at.address('sql'), 'read committed', signal);
+        sessions.defer(() => session.close());
+        await session.query(`SET statement_timeout = ${STATEMENT_TIMEOUT_MS}`, [], signal);
+        return session;
+      };
+      const [session, other] = [await open(), await open()];
+      const query: Query = (sql, values = []) => session.query(sql, values, signal);
+      const random = seeded(time.now() / 1000);
+      // Let even a small table be vacuumed and indexed by parallel workers.
+      if (random.fraction() < 0.5)
+        await query(`SELECT set_config('min_parallel_index_scan_size', '0', false),
+          set_config('min_parallel_table_scan_size', '0', false), set_config('maintenance_work_mem', '64MB', false)`);
+      const effects: string[] = [];
+      for (const table of await tablesInUse(query)) {
+        const leaves = random.shuffle(await leavesOf(query, table));
+        const check = (indexes: readonly (readonly [string, KeyIndex])[], leaf?: string): Promise<void> =>
+          checkTable(session, table, indexes, { ...context, signal: checked.signal }, leaf).catch(
+            ignoreUnlessViolation,
+          );
+        const first = leaves[0] as string;
+        const stateOf = async (): Promise<unknown> => probe && (await query(probe[1](first)))[0]?.['state'];
+        await dropInvalidIndexes(query);
+        const before = await stateOf();
+        const runOn = (turn: number): Promise<unknown> => {
+          const leaf = leaves[turn % leaves.length] as string;
+          return run({ query, leaf, table, random, context, check: (index) => check([index], leaf) });
+        };
+        const end = time.now() + REPEAT_MS * 1e6;
+        await amidBulkChanges(other, ballastIn(table, settings), context, async () => {
+          await runOn(0);
           // If a repetition of the command fails, stop without throwing. The earlier executions have taken effect, so
           // the history must still show that the command ran.
-          while (isOnline && context.time.now() < end) if (!(await run().catch(() => false))) break;
-          const after = await stateOf();
-          if (after !== before) effects.push(`${name}: ${stateName} changed from ${before} to ${after}`);
-        }
-        if (effects.length === 0) throw new Error(`no table has changed ${stateName}`);
-        return effects.join('; ');
-      }),
+          try {
+            for (let turn = 1; isOnline && time.now() < end; turn++) await runOn(turn);
+          } catch (error) {
+            ignoreUnlessViolation(error);
+          }
+        });
+        const after = probe && (await stateOf());
+        if (probe === undefined) effects.push(`${first}: the command has completed`);
+        else if (after !== before)
+          effects.push(`${first}: ${probe[0]} changed from ${String(before)} to ${String(after)}`);
+        // The next command might repair any damage, so look for it now.
+        if (probe) await check(enabledIndexes(settings, majorVersionOf(settings)));
+      }
+      if (effects.length === 0) throw new Error(`no table has changed ${probe?.[0]}`);
+      return effects.join('; ');
+    },
   };
+}
+
+/** Drops the indexes that interrupted commands have left behind, because each of them slows down every write. */
+async function dropInvalidIndexes(query: Query): Promise<void> {
+  const invalid =
+    await query(`SELECT indexrelid::regclass::text AS name FROM pg_index JOIN pg_class ON oid = indexrelid
+    WHERE NOT indisvalid AND relkind = 'i' AND relnamespace = 'public'::regnamespace`);
+  for (const { name } of invalid)
+    await query(`DROP INDEX CONCURRENTLY IF EXISTS ${String(name)}`).catch(ignoreUnlessViolation);
 }
 
 /**
@@ -107,7 +192,8 @@ export async function rollBackAbandoned(node: Node, context: SystemContext): Pro
   return await inSession(node, context, async (ask) => {
     // Also match transactions with a timestamp in the future, because a fault may have set the clock back.
     const rows = await ask(`SELECT quote_literal(gid) AS id FROM pg_prepared_xacts
-      WHERE NOT pg_is_in_recovery() AND prepared NOT BETWEEN now() - interval '1 s' AND now() + interval '1 s'`);
+      WHERE NOT pg_is_in_recovery() AND database = current_database()
+        AND prepared NOT BETWEEN now() - interval '1 s' AND now() + interval '1 s'`);
     for (const { id } of rows) await ask(`ROLLBACK PREPARED ${String(id)}`);
     return rows.length === 0 ? undefined : `ROLLBACK PREPARED for abandoned transactions: ${rows.length}`;
   });
@@ -116,7 +202,7 @@ export async function rollBackAbandoned(node: Node, context: SystemContext): Pro
 async function inSession<T>(
   node: Node,
   { signal }: SystemContext,
-  act: (ask: Ask) => Promise<T>,
+  act: (ask: Query) => Promise<T>,
 ): Promise<T> {
   const session = await connectTo(node.address('sql'), 'read committed', signal);
   try {

@@ -1,6 +1,7 @@
 import type { ClientBinding } from 'labrys';
 import { COMMON_TABLES, sqlClients, type Statements } from '../sql-clients.ts';
 import { Database } from './database.ts';
+import { dialectOf } from './forms.ts';
 import { sessionsOn } from './sessions.ts';
 
 /** The statements that create the tables and the sequence. They run once, before the clients start. */
@@ -35,11 +36,10 @@ const statements: Statements = {
  * regardless of the `isolation` option. It does not guarantee FIFO order.
  */
 export const clientsOf = (options: { readonly hasFailover?: boolean }): readonly ClientBinding[] => [
-  ...sqlClients(
-    statements,
-    (connection) => new Database(connection, options),
-    (connection) => new Database(connection, { ...options, isolation: 'read committed' }),
-  ),
+  ...sqlClients(statements, (connection) => new Database(connection, options), {
+    openQueue: (connection) => new Database(connection, { ...options, isolation: 'read committed' }),
+    dialect: dialectOf,
+  }),
   sessionsOn(statements.writeRegister),
 ];
 

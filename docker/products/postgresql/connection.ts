@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { Socket } from 'node:net';
-import type { Client } from 'pg';
+import type { Client, QueryResult } from 'pg';
 import { type Account, NotApplied, parseAddress } from 'labrys';
 import { type Row, type Session, sessionOf, untilAborted } from '../sql-session.ts';
 
@@ -32,6 +32,8 @@ export type Isolation = 'serializable' | 'repeatable read' | 'read committed';
 
 interface SessionOptions {
   readonly account?: Account;
+  /** The database to use if there is no account. The default is `postgres`. */
+  readonly database?: string;
   readonly connectMs?: number;
   /**
    * If this function is given, transactions use two-phase commit. The session calls and awaits the function after
@@ -49,14 +51,14 @@ export async function connectTo(
   address: string,
   isolation: Isolation,
   signal: AbortSignal,
-  { account, connectMs = CONNECT_MS, whilePrepared }: SessionOptions = {},
+  { account, database = 'postgres', connectMs = CONNECT_MS, whilePrepared }: SessionOptions = {},
 ): Promise<Session> {
   signal.throwIfAborted();
   const PgClient = await clientClass();
   const socket = new Socket();
   const client = new PgClient({
     ...parseAddress(address),
-    ...(account ?? { user: 'postgres', database: 'postgres' }),
+    ...(account ?? { user: 'postgres', database }),
     ssl: false,
     stream: () => socket,
     connectionTimeoutMillis: connectMs,
@@ -75,7 +77,14 @@ export async function connectTo(
     get closed() {
       return socket.destroyed;
     },
-    query: async (text, values = []) => (await client.query<Row>(text, [...values])).rows,
+    async query(text, values = []) {
+      // If the text has several statements, the library returns a result for each.
+      const [{ rows, fields, rowCount }] = [await client.query<Row>(text, [...values])].flat().slice(-1) as [
+        QueryResult<Row>,
+      ];
+      // For a statement without a result set, return one row for each row that the statement changed.
+      return fields.length > 0 ? rows : Array.from({ length: rowCount ?? 0 }, () => ({}));
+    },
     // "Not queryable" also counts as a rejection, because the library does not send queries once the connection is
     // closed.
     isRejection: (error) =>

@@ -1,6 +1,5 @@
 import { type Connection, type Node, NotApplied } from 'labrys';
-import type { SqlDatabase } from '../sql-clients.ts';
-import type { Query, Row, Session } from '../sql-session.ts';
+import type { Query, Row, Session, SqlDatabase } from '../sql-session.ts';
 import { pacerOf } from '../sql-variations.ts';
 import { connectTo, type Isolation } from './connection.ts';
 

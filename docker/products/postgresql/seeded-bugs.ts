@@ -7,6 +7,7 @@ const catalog: ProductCatalog = {
     'read committed': {
       ...transactions,
       options: { isolation: 'read-committed' },
+      model: 'serializable',
       about:
         'PostgreSQL’s default: each statement has its own snapshot, so a transaction may read several states',
       shows: ['G-single-item', 'G2-item', 'internal'],
@@ -21,6 +22,7 @@ const catalog: ProductCatalog = {
     'repeatable read': {
       ...transactions,
       options: { isolation: 'repeatable-read' },
+      model: 'serializable',
       about: 'snapshot isolation: two transactions may each miss the other’s write (write skew)',
       shows: ['G2-item'],
     },
@@ -43,11 +45,7 @@ const catalog: ProductCatalog = {
   },
   clean: [
     { workload: 'list-append', nemesis: 'partition,pause', time: '20s' },
-    {
-      ...transactions,
-      options: { isolation: 'repeatable-read' },
-      model: 'strong-snapshot-isolation',
-    },
+    { ...transactions, options: { isolation: 'repeatable-read' } },
     { workload: 'register', nemesis: 'kill,pause', time: '30s' },
   ],
 };

@@ -3,7 +3,8 @@
  * its guarantees.
  */
 import type { Settings, SystemOption } from 'labrys';
-import { ballastOption, ballastStatement, pausesOption, WORKLOAD_TABLES } from '../sql-variations.ts';
+import { ballastOption } from '../ballast.ts';
+import { pausesOption } from '../sql-variations.ts';
 
 type ServerSettings = Readonly<Record<string, string>>;
 
@@ -70,15 +71,31 @@ export const variedOptions: Readonly<Record<string, SystemOption>> = {
     variations: ({ ballast }) =>
       Object.keys(PLANS).filter((plan) => plan !== 'sequential' || ballast === '0'),
   },
-  index: {
-    about: 'the type of the index on the keys of the workload’s table',
-    default: 'btree',
-    choices: ['btree', 'hash', 'gin', 'gist'],
-    // Exclude GiST if the `ballast` option adds filler rows, because building that index could take most of a test.
-    variations: ({ ballast }) =>
-      ballast === '0'
-        ? ['btree', 'btree', 'hash', 'gin', 'gist']
-        : ['btree', 'btree', 'btree', 'hash', 'gin'],
+  partitions: {
+    about: 'how the workload’s table is partitioned by its key',
+    default: 'none',
+    choices: ['none', 'hash', 'range'],
+    variations: ['none', 'none', 'hash', 'range'],
+  },
+  constraints: {
+    about:
+      'what each change of a row also does. triggers: write an audit log; foreign-keys: lock a parent row and cascade to child rows; exclusion: check a deferred exclusion constraint',
+    default: 'none',
+    choices: ['none', 'triggers', 'foreign-keys', 'exclusion'],
+    variations: ['none', 'none', 'triggers', 'foreign-keys', 'exclusion'],
+  },
+  covering: {
+    about: 'on: an index includes the values, so reads can be index-only scans, and no update is heap-only',
+    default: 'off',
+    choices: ['off', 'on'],
+    variations: ['off', 'off', 'on'],
+  },
+  subscription: {
+    about:
+      'whether logical replication copies the workload’s table to a second database. streaming: it sends large transactions before they commit',
+    default: 'off',
+    choices: ['off', 'on', 'streaming'],
+    variations: ['off', 'off', 'off', 'on', 'streaming'],
   },
   'two-phase': {
     about: 'on: transactions of several statements end with PREPARE TRANSACTION and COMMIT PREPARED',
@@ -94,35 +111,3 @@ export const variedSettings = ({ options }: Pick<Settings, 'options'>): ServerSe
   ...(options['thresholds'] === 'small' && SMALL_THRESHOLDS),
   ...(options['two-phase'] === 'on' && { max_prepared_transactions: '200' }),
 });
-
-/**
- * Returns the statements that add filler rows, padding and an index to a workload's table, as specified by the options
- * `ballast`, `padding` and `index`.
- */
-export function variedSchema(workload: string, settings: Pick<Settings, 'options'>): readonly string[] {
-  const table = WORKLOAD_TABLES[workload];
-  if (table === undefined) return [];
-  const { name, key, subkey } = table;
-  const { ballast = '0', padding = '0', index = 'btree' } = settings.options;
-  const statements: string[] = [];
-  if (ballast !== '0')
-    statements.push(ballastStatement(table, settings, (count) => `generate_series(1, ${count}) AS n`));
-  // Set the column's default in a second statement, so that the existing filler rows are not padded. Plain storage
-  // prevents the padding from being compressed.
-  if (padding !== '0')
-    statements.push(
-      `ALTER TABLE ${name} ADD padding text`,
-      `ALTER TABLE ${name} ALTER padding SET STORAGE PLAIN, ALTER padding SET DEFAULT repeat('.', ${Number(padding)})`,
-    );
-  if (index !== 'btree') {
-    if (index !== 'hash') statements.push(`CREATE EXTENSION btree_${index}`);
-    // Drop the B-tree indexes that begin with the key column, because the planner would prefer them to the new index.
-    if (subkey !== undefined)
-      statements.push(
-        'DROP INDEX items_by_value',
-        `ALTER TABLE ${name} DROP CONSTRAINT ${name}_pkey, ADD PRIMARY KEY (${subkey}, ${key})`,
-      );
-    statements.push(`CREATE INDEX ON ${name} USING ${index} (${key})`);
-  }
-  return statements;
-}

@@ -15,6 +15,7 @@ import type {
   System,
   Workload,
 } from '../../index.ts';
+import { formsOf } from '../../system.ts';
 import { realTime } from '../../support/time-real.ts';
 
 type Options = Settings['options'];
@@ -25,6 +26,10 @@ let clusters = 0;
 export interface RealTestCluster {
   node(name: string): Node;
   readonly nodes: readonly Node[];
+  readonly system: System;
+  /** The workload for which the system was set up, with all of its forms, if any. */
+  readonly workload: string | undefined;
+  context(): SystemContext;
   leaders(): Promise<readonly Leader[]>;
   /** Waits until there is exactly one leader, and returns it. */
   leader(): Promise<Leader>;
@@ -50,7 +55,13 @@ export function testCluster(
     size = system.size ?? 3,
     options = {},
     failingDisks = false,
-  }: { readonly size?: number; readonly options?: Options; readonly failingDisks?: boolean } = {},
+    workload,
+  }: {
+    readonly workload?: string;
+    readonly size?: number;
+    readonly options?: Options;
+    readonly failingDisks?: boolean;
+  } = {},
 ): RealTestCluster {
   const time = realTime();
   const names = Array.from({ length: size }, (_, i) => `n${i + 1}`);
@@ -61,6 +72,7 @@ export function testCluster(
     options: { ...defaults, ...options, ...overrides },
     bug: undefined,
     runtime: runtime.name,
+    ...(workload && { forms: formsOf(system, { ...defaults, ...options }, workload) }),
   });
   const settings = settingsOf({});
   const context = (): SystemContext => ({ settings, time, signal: new AbortController().signal });
@@ -74,6 +86,9 @@ export function testCluster(
     get nodes() {
       return cluster.nodes;
     },
+    system,
+    workload,
+    context,
     leaders: async () => (await system.leaders?.(cluster.nodes, context())) ?? [],
     leader: () =>
       until(async () => {
@@ -99,14 +114,14 @@ export function testCluster(
         system.readySeconds,
       );
     },
-    async openClient(workload, name, overrides = {}) {
-      const binding = system.clients.find((one) => one.workload === workload.name);
-      if (binding === undefined) throw new Error(`${system.name} has no client for ${workload.name}`);
+    async openClient({ name: wanted }, name, overrides) {
+      const binding = system.clients.find((one) => one.workload === wanted);
+      if (binding === undefined) throw new Error(`${system.name} has no client for ${wanted}`);
       const client = await binding.open({
         node: self.node(name),
         nodes: cluster.nodes,
         process: processes++,
-        settings: settingsOf(overrides),
+        settings: overrides ? settingsOf(overrides) : settings,
         time,
       });
       clients.push(client);
@@ -136,7 +151,7 @@ export function testCluster(
       new AbortController().signal,
     );
     await restore();
-    await system.setup?.(cluster.nodes, context());
+    await system.setup?.(cluster.nodes, context(), workload);
   }, 400_000);
   beforeEach(restore);
   afterAll(async () => {

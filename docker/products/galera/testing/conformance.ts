@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { Runtime } from '../../../../harness/index.ts';
 import register from '../../../../workloads/register.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
+import { testForms } from '../../testing/forms.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
 import system from '../system.ts';
 
@@ -11,8 +12,9 @@ import system from '../system.ts';
  * @param thorough Whether to include the tests that do not depend on the runtime.
  */
 export function galeraConformance(runtime: Runtime, { thorough }: { readonly thorough: boolean }): void {
-  const galera = testCluster(system, runtime);
+  const galera = testCluster(system, runtime, { workload: 'bank' });
   testWorkloads(galera);
+  testForms(galera);
   if (!thorough) return;
 
   test('a killed server continues from its last transaction, and gets those that it has missed', async () => {

@@ -3,6 +3,7 @@ import { membersOf } from '../../../../harness/drive/members.ts';
 import { type Members, type Node, NotApplied, type Runtime } from '../../../../harness/index.ts';
 import { realTime } from '../../../../harness/support/time-real.ts';
 import register from '../../../../workloads/register.ts';
+import { testForms } from '../../testing/forms.ts';
 import { testFailover } from '../../testing/failover.ts';
 import { invocation, testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
 import { testSessionTokens } from '../../testing/sessions.ts';
@@ -17,9 +18,14 @@ import { traitsOf } from '../../../../harness/traits.ts';
  * @param thorough Whether to include the tests that do not depend on the runtime.
  */
 export function mongodbConformance(runtime: Runtime, { thorough }: { readonly thorough: boolean }): void {
-  const mongodb = testCluster(system, runtime);
+  const mongodb = testCluster(system, runtime, { workload: 'counter' });
   testWorkloads(mongodb, { hasQueue: false });
   if (!thorough) return;
+  testForms(mongodb);
+  test('all members have the same valid data', async () => {
+    const verify = () => system.verify?.(mongodb.nodes, mongodb.context(), 'counter');
+    expect(await vi.waitFor(verify, { timeout: 30_000, interval: 1000 })).toBe('counters on n1, n2, n3');
+  });
   testWatches(mongodb, 'all');
   testSessionTokens(mongodb);
   testFailover(mongodb, 'own');

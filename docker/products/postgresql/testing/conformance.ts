@@ -3,6 +3,7 @@ import { NotApplied, type Runtime } from '../../../../harness/index.ts';
 import predicates from '../../../../workloads/predicates.ts';
 import register from '../../../../workloads/register.ts';
 import watch, { type WatchEvent } from '../../../../workloads/watch.ts';
+import { testForms } from '../../testing/forms.ts';
 import { inSession, newSession, testSessionTokens } from '../../testing/sessions.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
@@ -19,11 +20,46 @@ export function postgresqlConformance(
   runtime: Runtime,
   { thorough, failingDisks = false }: { readonly thorough: boolean; readonly failingDisks?: boolean },
 ): void {
-  const postgresql = testCluster(system, runtime, { size: 2, failingDisks });
+  const postgresql = testCluster(system, runtime, {
+    size: 2,
+    failingDisks,
+    ...(thorough && { workload: 'bank', options: { ballast: '10000', constraints: 'triggers' } }),
+  });
 
   testWorkloads(postgresql);
   if (!thorough) return;
   testSessionTokens(postgresql);
+  testForms(postgresql);
+
+  test(
+    'the stored data passes its check, unless a filler row, an index entry or an audit record is missing',
+    { timeout: 120_000 },
+    async () => {
+      const context = postgresql.context();
+      const session = await connectTo(postgresql.node('n1').address('sql'), 'read committed', context.signal);
+      const run = async (...statements: string[]): Promise<void> => {
+        for (const statement of statements) await session.query(statement, [], context.signal);
+      };
+      const verify = () => system.verify?.(postgresql.nodes, context, 'bank');
+      expect(await verify()).toBe('accounts on n1, n2');
+
+      await run("UPDATE accounts SET bank = 'ballast-moved' WHERE bank = 'ballast-10009000'");
+      await expect(verify()).rejects.toThrow(/slice 9 of accounts has \d+ filler rows/);
+      await run("UPDATE accounts SET bank = 'ballast-10009000' WHERE bank = 'ballast-moved'");
+
+      // PostgreSQL adds no entries to an index that is not ready.
+      const setReady = (is: boolean): string =>
+        `UPDATE pg_index SET indisready = ${is}, indisvalid = ${is} WHERE pg_get_indexdef(indexrelid) LIKE '%USING gin%'`;
+      await run(setReady(false), 'ALTER TABLE accounts SET (fillfactor = 99)');
+      await run("INSERT INTO accounts VALUES ('unindexed', 0, 1)");
+      await run(setReady(true), 'ALTER TABLE accounts SET (fillfactor = 100)');
+      await expect(verify()).rejects.toThrow(/a scan by-gin found/);
+
+      await run('SET session_replication_role = replica', "DELETE FROM accounts WHERE bank = 'unindexed'");
+      await expect(verify()).rejects.toThrow('1 rows disagree with the audit log');
+      session.close();
+    },
+  );
 
   test.each(['pg-logical-replication', 'postgres'])(
     'a watcher receives each change after its start once, also across a restart, with %s',

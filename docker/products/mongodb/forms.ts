@@ -1,0 +1,153 @@
+/** The equivalent ways in which the clients read and change a document. */
+import type { Key } from 'knossos-js';
+import type { Call, ChooseForm, Settings } from 'labrys';
+import type { ClientSession, Collection, Db, Document, ReplicaSet } from './connection.ts';
+
+/**
+ * A stored document. Each object of a workload is a single document, because only reads of a single document can be
+ * linearizable.
+ */
+export interface Stored {
+  readonly _id: Key;
+  readonly value?: number;
+  readonly elements?: readonly number[];
+}
+
+/** Maps the name of each workload that has forms to its collection. */
+export const COLLECTION_OF: Readonly<Record<string, string>> = {
+  register: 'registers',
+  set: 'sets',
+  counter: 'counters',
+  'list-append': 'lists',
+  bank: 'accounts',
+};
+
+/**
+ * Maps the name of a form to the index through which it finds a document. The indexed fields never change, because a read
+ * may miss a document whose entry moves.
+ */
+export const INDEXES = {
+  'by-hashed-index': { _id: 'hashed' },
+  'by-compound-index': { _id: -1, absent: 1 },
+} as const;
+
+const FORMS = [
+  'find-and-modify',
+  'pipeline',
+  'bulk-write',
+  'replace',
+  'aggregate',
+  'in-list',
+  'key-range',
+  'explicit-transaction',
+  'abort',
+];
+
+/** Returns the names of the forms. See {@link System.forms}. */
+export const forms = ({ topology }: Settings['options'], workload: string): readonly string[] =>
+  Object.hasOwn(COLLECTION_OF, workload)
+    ? // A router sends a range of a hashed key to every shard, so the read would not be that of a single document.
+      [...FORMS, ...Object.keys(INDEXES)].filter((name) => name !== 'key-range' || topology !== 'sharded')
+    : [];
+
+/** A change to a document, which is created if it does not exist. */
+export type Change = readonly [kind: 'set' | 'add' | 'append', value: number];
+
+const UPDATES = {
+  set: (value: number) => [{ $set: { value } }, { value }],
+  add: (value: number) => [{ $inc: { value } }, { value: { $add: [{ $ifNull: ['$value', 0] }, value] } }],
+  append: (value: number) => [
+    { $push: { elements: value } },
+    { elements: { $concatArrays: [{ $ifNull: ['$elements', []] }, [value]] } },
+  ],
+} satisfies Record<string, (value: number) => [update: Document, fieldsOfPipeline: Document]>;
+
+type Way<T> = () => Promise<T>;
+
+/** Reads and changes the documents of one collection for one call, possibly within a transaction. */
+export class Documents {
+  readonly #collection: Collection<Stored>;
+  readonly #form: ChooseForm;
+  readonly #options: { readonly session?: ClientSession };
+
+  constructor(db: Db, name: string, { form }: Pick<Call, 'form'>, session?: ClientSession) {
+    this.#collection = db.collection<Stored>(name);
+    this.#form = form;
+    this.#options = session ? { session } : {};
+  }
+
+  async read(_id: Key): Promise<Stored | null> {
+    const options = { ...this.#options, ...this.#hint() };
+    const filter = this.#form<Document>({
+      plain: { _id },
+      'in-list': { _id: { $in: [_id] } },
+      // A hashed index cannot answer a range.
+      'key-range': options.hint ? undefined : { _id: { $gte: _id, $lte: _id } },
+    });
+    return await this.#form<Way<Stored | null>>({
+      plain: () => this.#collection.findOne(filter, options),
+      aggregate: async () =>
+        (await this.#collection.aggregate<Stored>([{ $match: filter }], options).toArray())[0] ?? null,
+    })();
+  }
+
+  async upsert(_id: Key, [kind, value]: Change): Promise<void> {
+    const [plain, fields] = UPDATES[kind](value);
+    const update = (): Document => this.#form<Document>({ plain, pipeline: [{ $set: fields }] });
+    const [collection, options] = [this.#collection, { ...this.#options, upsert: true }];
+    await this.#form<Way<unknown>>({
+      plain: () => collection.updateOne({ _id }, update(), { ...options, ...this.#hint() }),
+      'find-and-modify': () => collection.findOneAndUpdate({ _id }, update(), options),
+      'bulk-write': () =>
+        collection.bulkWrite(
+          [
+            { updateOne: { filter: { _id: 'absent' }, update: plain } },
+            { updateOne: { filter: { _id }, update: update(), upsert: true } },
+          ],
+          this.#options,
+        ),
+      replace: kind === 'set' ? () => collection.replaceOne({ _id }, { value }, options) : undefined,
+    })();
+  }
+
+  async compareAndSet(_id: Key, from: number, value: number): Promise<boolean> {
+    const [collection, filter] = [this.#collection, { _id, value: from }];
+    const before = await this.#form<Way<Stored | null>>({
+      plain: () => collection.findOneAndUpdate(filter, { $set: { value } }),
+      pipeline: () => collection.findOneAndUpdate(filter, [{ $set: { value } }]),
+      replace: () => collection.findOneAndReplace(filter, { value }),
+    })();
+    return before !== null;
+  }
+
+  async delete(_id: Key): Promise<void> {
+    const collection = this.#collection;
+    await this.#form<Way<unknown>>({
+      plain: () => collection.deleteOne({ _id }),
+      'find-and-modify': () => collection.findOneAndDelete({ _id }),
+      'bulk-write': () => collection.bulkWrite([{ deleteOne: { filter: { _id } } }]),
+    })();
+  }
+
+  #hint(): { readonly hint?: Document } {
+    const hints = Object.entries(INDEXES).map(([name, hint]) => [name, { hint }] as const);
+    return this.#form<{ readonly hint?: Document }>({ plain: {}, ...Object.fromEntries(hints) });
+  }
+}
+
+/** Runs a transaction on one collection. In one of ten calls, it may abort the transaction instead of committing it. */
+export function transactionOn<T>(
+  members: ReplicaSet,
+  name: string,
+  call: Pick<Call, 'form' | 'signal'>,
+  act: (documents: Documents) => Promise<T>,
+): Promise<T> {
+  const aborts = call.form({ plain: false, abort: ++transactions % 10 === 0 ? true : undefined });
+  return members.transaction(async (db, session) => {
+    const result = await act(new Documents(db, name, call, session));
+    if (aborts) throw new Error('the transaction was aborted on purpose');
+    return result;
+  }, call.signal);
+}
+
+let transactions = 0;
