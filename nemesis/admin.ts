@@ -4,6 +4,10 @@ import { nothing, once } from './shared/heal.ts';
 import { inRole } from './shared/targets.ts';
 import { ofSlowScenario } from './shared/swarm-weights.ts';
 
+/** A command that is rejected this soon, in ms, is tried once more after {@link RETRY_MS}. */
+const SOON_MS = 3000;
+const RETRY_MS = 500;
+
 /**
  * Runs an operator's command under load, such as compaction, defragmentation, backup or leadership transfer. Clients
  * should not notice any of these commands, but tests rarely run them. The fault ends when the command returns.
@@ -30,7 +34,13 @@ const admin: Fault = {
     const at = leader.node;
     let evidence: Evidence;
     try {
-      evidence = confirmed(await operation.run(at));
+      const began = time.now();
+      // A command is often rejected for a passing reason, such as a lock that a client holds.
+      const retry = (error: unknown): Promise<string> =>
+        time.now() - began > SOON_MS * 1e6
+          ? Promise.reject(error as Error)
+          : time.sleep(RETRY_MS).then(() => operation.run(at));
+      evidence = confirmed(await operation.run(at).catch(retry));
     } catch (error) {
       // The command was rejected, or the node could not reach the other nodes. Either way, no effect was observed.
       return nothing(`${variant} at ${at.name}: ${messageOf(error)}`);

@@ -1,5 +1,6 @@
 import {
   type Call,
+  type ChooseForm,
   type Client,
   type ClientBinding,
   clientFor,
@@ -35,7 +36,11 @@ export interface Cursor<Position> {
 export interface WatchedStore<Position> extends Omit<Client<WatchOps>, 'watch'> {
   /** Returns the store's current contents, as one watch event for each key. */
   entries(signal: AbortSignal): Promise<Batch<Position>>;
-  resume(after: Position, signal: AbortSignal): Cursor<Position> | Promise<Cursor<Position>>;
+  resume(
+    after: Position,
+    signal: AbortSignal,
+    form: ChooseForm,
+  ): Cursor<Position> | Promise<Cursor<Position>>;
   /**
    * Like {@link resume}, but also asks the system for a progress notification. Such a notification can move the watcher
    * forward in the event stream even if there are no new events.
@@ -70,12 +75,12 @@ export function watchClientOn<Position>(
     };
     const after = async (
       position: Position,
-      { value, signal }: Pick<Call<WatchOps['watch']['in']>, 'value' | 'signal'>,
+      { value, form, signal }: Pick<Call<WatchOps['watch']['in']>, 'value' | 'form' | 'signal'>,
     ): Promise<Batch<Position>> => {
       if (value === 'trim') await store.trim?.(position, signal);
       const resume = (value === 'progress' && store.resumeWithProgress) || store.resume;
       if (current?.position !== position) closeCursor();
-      const own = (current ??= { cursor: await resume.call(store, position, signal), position });
+      const own = (current ??= { cursor: await resume.call(store, position, signal, form), position });
       if (isClosed) throw new NotApplied('the client was closed');
       const batch = await own.cursor.next(position, signal);
       own.position = batch.position;
@@ -85,13 +90,13 @@ export function watchClientOn<Position>(
       write: store.write,
       delete: store.delete,
       read: store.read,
-      async watch({ value, session, signal }) {
+      async watch({ value, session, form, signal }) {
         if (value !== undefined && value !== null) closeCursor();
         const token = session.token as Position | undefined;
         try {
           const { events, position } = await (token === undefined
             ? store.entries(signal)
-            : after(token, { value, signal }));
+            : after(token, { value, form, signal }));
           session.token = position;
           return events;
         } catch (error) {

@@ -9,7 +9,7 @@ import { withTimeout } from './timeout.ts';
  * The timeout for an administrative operation, which may keep a node busy for a while. For example, etcd does not
  * respond to other requests during a defragmentation.
  */
-const adminTimeoutMs = 10_000;
+const adminTimeoutMs = 20_000;
 const armTimeoutMs = 3000;
 
 /**

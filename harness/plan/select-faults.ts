@@ -1,5 +1,5 @@
 import { UsageError } from '../errors.ts';
-import { isScenario, type Fault } from '../fault.ts';
+import { isScenario, LAST_NODE, type Fault } from '../fault.ts';
 import type { Capability, Runtime } from '../runtime.ts';
 import { intolerancesOf } from '../system.ts';
 import type { RuntimeTraits } from '../traits.ts';
@@ -104,6 +104,14 @@ async function forSwarm(
   );
   const { supported } = await toleratedFaults(faults, test, target);
   const useful = supported.flatMap((fault) => variantsOf(fault).map((variant) => asIncluded(fault, variant)));
+  if (test.system.toleratesDamagedFiles && target.nodes >= 3) {
+    const damaging = faults.filter(({ namedVariants }) => namedVariants?.includes(LAST_NODE));
+    const inModel = damaging.map((fault) => ({ ...fault, outsideFaultModel: undefined }));
+    const names = (await toleratedFaults(inModel, test, target)).supported.map(({ name }) => name);
+    useful.push(
+      ...damaging.filter(({ name }) => names.includes(name)).map((one) => asIncluded(one, LAST_NODE)),
+    );
+  }
   if (!test.system.monotonicLeases) return useful;
   // Add the fault variants that skew only the wall clock, even if the workload depends on correct clocks. A system that
   // measures its leases with the monotonic clock should be unaffected by them.

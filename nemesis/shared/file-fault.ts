@@ -1,5 +1,11 @@
 import { matchesGlob } from 'node:path';
-import type { Evidence, Fault, FaultContext, Injection } from '../../harness/fault.ts';
+import {
+  LAST_NODE,
+  type Evidence,
+  type Fault,
+  type FaultContext,
+  type Injection,
+} from '../../harness/fault.ts';
 import type { Damage, Node } from '../../harness/runtime.ts';
 import { diskOf } from './disk-fault.ts';
 import { confirmed, indeterminate, probed } from './evidence.ts';
@@ -32,6 +38,7 @@ export function fileFault(
     leaves: 'restarted',
     outsideFaultModel: true,
     variants: targetVariants,
+    namedVariants: [LAST_NODE],
     async inject(context, variant): Promise<Injection> {
       const targets = await randomTargets(context, variant);
       if ('none' in targets) return nothing(targets.none);

@@ -1,4 +1,4 @@
-import { type FaultContext, roleIn } from '../../harness/fault.ts';
+import { type FaultContext, LAST_NODE, roleIn } from '../../harness/fault.ts';
 import { majoritySurvives, majorityOf, type Unavailable } from '../../harness/quorum.ts';
 import type { Node } from '../../harness/runtime.ts';
 
@@ -27,6 +27,12 @@ export async function randomTargets(context: FaultContext, variant: string): Pro
   const allowed = order.filter((node) => isAllowed([node]));
   if (allowed.length === 0) return { none: `a majority must stay up, ${already(context)}` };
   if (variant === 'service') return oneService(context, allowed, healthy);
+  if (variant === LAST_NODE) {
+    const last = allowed.filter((node) => node === nodes.at(-1));
+    return last.length > 0
+      ? { nodes: last }
+      : { none: 'the last node is impaired, or the majority needs it' };
+  }
   const role = roleIn(variant);
   if (role !== undefined) {
     const one = await inRole(context, role, allowed);

@@ -31,17 +31,18 @@ from before that tuning, although some of its misses date from then. The column 
 ## The blind trial
 
 In December 2026, we tried the swarm on 12 published bugs that we had not known when we designed it, and it found none of them. The machine was very busy, so the tests completed few operations.
-However, eight of the misses follow from what the included tests do, so a longer run would not have helped. No miss was caused by a checker. These are some of the bugs:
+However, eight of the misses follow from what the included tests did at the time, so a longer run would not have helped. No miss was caused by a checker. These are some of the bugs:
 
-| bug | version | why a swarm misses it |
+| bug | version | why the swarm missed it |
 |---|---|---|
-| \`MERGE\` loses updates | postgresql 17.6 | The client always uses the same statement for an operation, and never \`MERGE\`. With \`MERGE\`, the \`counter\` workload finds the bug within 2 s of load. |
-| An online rebuild loses rows (MySQL bug 115608) | mysql 8.0.33 | The bug needs many deleted rows, and no workload changes or reads the filler rows. |
+| \`MERGE\` loses updates | postgresql 17.6 | The client always used the same statement for an operation, and never \`MERGE\`. With \`MERGE\`, the \`counter\` workload finds the bug within 2 s of load. |
+| An online rebuild loses rows (MySQL bug 115608) | mysql 8.0.33 | The bug needs many deleted rows, and no workload changed or read the filler rows. |
 | A directory is not synced after a rename (redis/redis#10737) | redis 7.0.0 | The swarm stops first at the documented loss of writes in a failover, unless that is listed as known. It cannot test a single Redis server. |
-| A damaged file on a minority loses messages (nats-io/nats-server#7549) | nats 2.12.1 | A swarm does not damage files unless you request such a fault by name. |
+| A damaged file on a minority loses messages (nats-io/nats-server#7549) | nats 2.12.1 | A swarm did not damage files. |
 | A hole in a follower's log spreads (ZOOKEEPER-4925) | zookeeper 3.9.3 | The reason is unknown, because too few operations succeeded. |
 
 We confirmed by other means that the first two bugs occur in these versions, but we did not reproduce the other three. The runs of this trial are not recorded in this repository.
+Since then, operations have been given [several forms](../how-to/a-system.md#give-an-operation-several-forms), filler rows change and are checked, and a swarm may damage files. We knew the bugs of this trial by then, so finding them now is no blind result.
 A swarm that passes says nothing about statements, settings and faults that it does not use, so [write a client](../how-to/a-system.md) that sends what your application sends.
 
 ## Commands

@@ -86,7 +86,7 @@ ${orderTable(kit)}
 
 ${orderTable(programs)} A tour or a turn keeps to the rate in the table even if the system specifies a higher one.
 
-${orderTable(realCluster)} Half of the tests also run the system's maintenance commands.
+${orderTable(realCluster)} Half of the tests also run the system's maintenance commands. If such a test is a mix and has transactions, it runs nothing else.
 
 ## ${oneServer.title}
 

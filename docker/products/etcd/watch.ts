@@ -1,5 +1,6 @@
-import { request } from 'node:http';
-import { NotApplied, onLines, type Time } from 'labrys';
+import { type IncomingMessage, request } from 'node:http';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import { type Call, NotApplied, onLines, type Time } from 'labrys';
 import type { WatchEvent } from 'labrys/workloads/watch';
 import { Arrivals, type Batch, type Cursor, PositionGone, watchClientOn } from '../watch-client.ts';
 import { connectTo, decode, encode } from './api.ts';
@@ -7,6 +8,18 @@ import { connectTo, decode, encode } from './api.ts';
 const PREFIX = 'watch/';
 /** The range of all watched keys. In ASCII, `0` follows `/`, so the range covers exactly the keys with the prefix. */
 const ALL = { key: encode(PREFIX), range_end: encode('watch0') };
+
+export const WATCH_FORMS = ['several-keys', 'shared-connection', 'back-pressure'];
+
+/** Keys in the watched range that the workload does not know. The form `several-keys` changes them too. */
+const OTHER_KEYS = ['~first', '~last'].map((key) => encode(PREFIX + key));
+const OTHER_VALUE = encode('.'.repeat(300));
+/** How many other watches share the connection in the form `shared-connection`. Their ids begin at 1. */
+const COMPANIONS = 3;
+
+/** Leaves out the keys that the workload does not know. */
+const eventsOf = (entries: readonly Entry[]): WatchEvent[] =>
+  entries.filter(({ key }) => !OTHER_KEYS.includes(key)).map(eventOf);
 
 interface Entry {
   readonly key: string;
@@ -24,6 +37,7 @@ interface Range {
 interface Message {
   readonly result?: {
     readonly header?: { readonly revision?: string };
+    readonly watch_id?: string;
     readonly created?: boolean;
     readonly canceled?: boolean;
     readonly compact_revision?: string;
@@ -43,22 +57,38 @@ const eventOf = ({ key, value }: Entry): WatchEvent => [
 export const watchClient = watchClientOn<number>(({ node, time }) => {
   const address = node.address('client');
   const api = connectTo(address);
+  /** Sends a change, possibly in the middle of a transaction, whose events must all arrive together. */
+  const change = async (path: 'put' | 'deleterange', body: object, { form, signal }: Call): Promise<void> => {
+    if (form({ plain: true, 'several-keys': false }))
+      return void (await api.request(`kv/${path}`, body, signal));
+    const [first, last] = OTHER_KEYS.map((key) => ({ request_put: { key, value: OTHER_VALUE } }));
+    const own = path === 'put' ? { request_put: body } : { request_delete_range: body };
+    await api.request('kv/txn', { success: [first, own, last] }, signal);
+  };
   return {
-    async write({ key, value, signal }) {
-      await api.request('kv/put', { key: encode(PREFIX + key), value: encode(`${value}`) }, signal);
-    },
-    async delete({ key, signal }) {
-      await api.request('kv/deleterange', { key: encode(PREFIX + key) }, signal);
-    },
+    write: (call) => change('put', { key: encode(PREFIX + call.key), value: encode(`${call.value}`) }, call),
+    delete: (call) => change('deleterange', { key: encode(PREFIX + call.key) }, call),
     async read({ key, signal }) {
       const { kvs = [] } = await api.request<Range>('kv/range', { key: encode(PREFIX + key) }, signal);
       return kvs.map(eventOf)[0]?.[1] ?? null;
     },
     async entries(signal) {
       const { header, kvs = [] } = await api.request<Range>('kv/range', ALL, signal);
-      return { events: kvs.map(eventOf), position: Number(header.revision) };
+      return { events: eventsOf(kvs), position: Number(header.revision) };
     },
-    resume: (revision) => new Watch(address, revision, time),
+    resume(revision, _, form) {
+      // The other watches begin at earlier revisions, so the server has to bring several of them up to date at once.
+      const companions = Array.from({ length: COMPANIONS }, (_, i) => ({
+        create_request: {
+          ...ALL,
+          watch_id: i + 1,
+          start_revision: Math.max(1, revision - 10 * i),
+          prev_kv: i === 0,
+        },
+      }));
+      const requests = form({ plain: [], 'shared-connection': companions });
+      return new Watch(address, revision, time, requests, form({ plain: false, 'back-pressure': true }));
+    },
     resumeWithProgress: (revision) => new Watch(address, revision, time, [{ progress_request: {} }]),
     /**
      * Discards the events up to and including `revision`. etcd retains the revision at which it compacts, so we compact
@@ -83,22 +113,34 @@ class Watch implements Cursor<number> {
   /** The revision up to which all events have been received. Both events and progress notifications advance it. */
   #position: number;
   #isCreated = false;
+  #response: IncomingMessage | undefined;
   #failure: Error | undefined;
 
   /**
    * @param requests additional requests, which are sent right after the request that creates the watch. The gateway
    * accepts no more requests once it has begun to respond.
+   * @param pushesBack whether to stop reading from the connection while events are waiting for the watcher
    */
-  constructor(address: string, revision: number, time: Time, requests: readonly object[] = []) {
+  constructor(
+    address: string,
+    revision: number,
+    time: Time,
+    requests: readonly object[] = [],
+    pushesBack = false,
+  ) {
     this.#position = revision;
     const create = { create_request: { ...ALL, start_revision: revision + 1 } };
     this.#arrivals = new Arrivals(time);
     const fail = (error: Error): void => this.#fail(new NotApplied(error.message));
     const options = { method: 'POST', agent: false, signal: this.#closed.signal };
     request(`http://${address}/v3/watch`, options, (response) => {
+      this.#response = response;
       onLines(
         response,
-        (line) => this.#receive(line),
+        (line) => {
+          this.#receive(line);
+          if (pushesBack && this.#entries.length > 0) response.pause();
+        },
         () => fail(new Error('a message is too long')),
       );
       response.on('error', fail).on('close', () => fail(new Error('etcd ended the watch')));
@@ -108,19 +150,29 @@ class Watch implements Cursor<number> {
   }
 
   async next(_: number, signal: AbortSignal): Promise<Batch<number>> {
+    if (this.#response?.isPaused()) await this.#drain(this.#response, signal);
     while (!this.#isCreated && !this.#failure) await this.#arrivals.wait(signal);
     if (this.#entries.length === 0 && !this.#failure) await this.#arrivals.wait(signal);
     const entries = this.#entries.splice(0);
     if (entries.length === 0 && this.#failure) throw this.#failure;
-    return { events: entries.map(eventOf), position: this.#position };
+    return { events: eventsOf(entries), position: this.#position };
   }
 
   close(): void {
     this.#closed.abort();
   }
 
+  /** Reads what has piled up on a paused connection. */
+  async #drain(response: IncomingMessage, signal: AbortSignal): Promise<void> {
+    do {
+      response.resume();
+      await nextTurn(undefined, { signal });
+    } while (response.isPaused() && response.readableLength > 0);
+  }
+
   #receive(line: string): void {
     const { result } = (line.startsWith('{') ? JSON.parse(line) : {}) as Message;
+    if (Number(result?.watch_id ?? 0) > 0) return;
     if (result?.compact_revision !== undefined)
       return this.#fail(new PositionGone('the revision has been compacted'));
     if (result === undefined || result.canceled === true)

@@ -20,13 +20,13 @@ const on = clientsOn(open);
 /** Stores each register as a subject whose last message holds the value, just as NATS' own key-value store does. */
 const registerClient = on(register, (stream) => ({
   read: async ({ key, signal }) => (await stream.last(`register.${key}`, signal))?.value ?? null,
-  write: async ({ key, value, signal }) => void (await stream.publish(`register.${key}`, value, signal)),
-  async cas({ key, value: [from, to], signal }) {
+  write: async (call) => void (await stream.publish(`register.${call.key}`, call.value, call)),
+  async cas({ key, value: [from, to], form, signal }) {
     const subject = `register.${key}`;
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       const last = await stream.last(subject, signal);
       if (last?.value !== from) return false;
-      if ((await stream.publish(subject, to, signal, last.number)) !== undefined) return true;
+      if ((await stream.publish(subject, to, { form, signal }, last.number)) !== undefined) return true;
     }
     throw new NotApplied(`another client wrote first in each of ${MAX_ATTEMPTS} attempts`);
   },
@@ -34,17 +34,17 @@ const registerClient = on(register, (stream) => ({
 
 /** Stores each element of a set as a message. */
 const setClient = on(set, (stream) => ({
-  add: async ({ key, value, signal }) => void (await stream.publish(`set.${key}`, value, signal)),
+  add: async (call) => void (await stream.publish(`set.${call.key}`, call.value, call)),
   read: ({ key, signal }) => stream.all(`set.${key}`, signal),
 }));
 
 const logClient = on(log, (stream) => ({
-  append: async ({ key, value, signal }) => void (await stream.publish(`log.${key}`, value, signal)),
+  append: async (call) => void (await stream.publish(`log.${call.key}`, call.value, call)),
   read: ({ key, signal }) => stream.all(`log.${key}`, signal),
 }));
 
 const queueClient = on(queue, (stream) => ({
-  enqueue: async ({ key, value, signal }) => void (await stream.publish(`queue.${key}`, value, signal)),
+  enqueue: async (call) => void (await stream.publish(`queue.${call.key}`, call.value, call)),
   dequeue: ({ key, signal }) => stream.take(`queue.${key}`, signal),
 }));
 
@@ -61,7 +61,7 @@ const redeliveryClient = on(redelivery, (stream) => {
     await stream.answer(held, text, signal);
   };
   return {
-    enqueue: async ({ key, value, signal }) => void (await stream.publish(`queue.${key}`, value, signal)),
+    enqueue: async (call) => void (await stream.publish(`queue.${call.key}`, call.value, call)),
     async receive({ key, signal }) {
       held = await stream.receive(`queue.${key}`, ACK_WAIT_MS, signal);
       return held?.value ?? null;
@@ -73,7 +73,7 @@ const redeliveryClient = on(redelivery, (stream) => {
 
 /** Uses the sequence numbers that the stream assigns to messages as unique ids. */
 const uniqueIdsClient = on(uniqueIds, (stream) => ({
-  generate: ({ signal }) => stream.publish('ids', '', signal),
+  generate: (call) => stream.publish('ids', '', call),
 }));
 
 export const clients = [registerClient, setClient, logClient, queueClient, redeliveryClient, uniqueIdsClient];

@@ -1,6 +1,7 @@
+import { randomUUID } from 'node:crypto';
 import type { JetStreamClient, JetStreamManager } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
-import { NotApplied, type Settings } from 'labrys';
+import { type Call, NotApplied, type Settings } from 'labrys';
 
 /**
  * The connection timeout. It is long enough for any live node, because the kernel accepts connections even while the
@@ -27,6 +28,18 @@ const STREAM_NOT_FOUND = 10059;
 
 /** The name of the single stream that holds the messages of all workloads. */
 export const STREAM = 'labrys';
+
+/** Returns the names of the forms in which a message can be published. See {@link System.forms}. */
+export const forms = (_: Settings['options'], workload: string): readonly string[] =>
+  workload === 'watch'
+    ? []
+    : ['message-id', 'expected-stream', 'large-message', ...(workload === 'register' ? ['rollup'] : [])];
+
+/** Large messages fill the stream's files, so that a short test uses several of them. */
+const PADDING = ' '.repeat(8000);
+
+/** A call, or just its signal if the message has no forms. */
+type Publishing = AbortSignal | Pick<Call, 'form' | 'signal'>;
 
 /** A message that was received from a queue, and the subject to which its acknowledgement must be sent. */
 export interface Delivery {
@@ -87,23 +100,35 @@ export class Stream {
    * @param after the expected sequence number of the last message with this subject, or 0 if there should be none. If
    * the actual number differs, nothing is stored and the result is `undefined`.
    */
-  async publish(subject: string, value: number | string, signal: AbortSignal): Promise<number>;
+  async publish(subject: string, value: number | string, call: Publishing): Promise<number>;
   async publish(
     subject: string,
     value: number | string,
-    signal: AbortSignal,
+    call: Publishing,
     after: number,
   ): Promise<number | undefined>;
   async publish(
     subject: string,
     value: number | string,
-    signal: AbortSignal,
+    call: Publishing,
     after?: number,
   ): Promise<number | undefined> {
+    const { signal, form } = call instanceof AbortSignal ? { signal: call, form: undefined } : call;
     return await this.request(signal, async ({ stream }) => {
+      const { headers } = await import('@nats-io/transport-node');
+      const added = form?.<Readonly<Record<string, string>>>({
+        plain: {},
+        'message-id': { 'Nats-Msg-Id': randomUUID() },
+        'expected-stream': { 'Nats-Expected-Stream': STREAM },
+        // The server removes the subject's earlier messages.
+        rollup: { 'Nats-Rollup': 'sub' },
+      });
+      const all = headers();
+      for (const [name, text] of Object.entries(added ?? {})) all.set(name, text);
+      const payload = `${value}${form?.({ plain: '', 'large-message': PADDING }) ?? ''}`;
       const expect = after === undefined ? {} : { expect: { lastSubjectSequence: after } };
       try {
-        return (await stream.publish(subject, `${value}`, { timeout: REQUEST_MS, ...expect })).seq;
+        return (await stream.publish(subject, payload, { timeout: REQUEST_MS, headers: all, ...expect })).seq;
       } catch (error) {
         if (wasNotLast(error)) return undefined;
         throw error;

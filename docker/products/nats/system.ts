@@ -2,7 +2,7 @@ import { type SystemContext, deadline, defineSystem, type Node } from 'labrys';
 import { debianVersions } from '../debian-image.ts';
 import { eventually } from '../http-api.ts';
 import { clients } from './clients.ts';
-import { connectTo, STREAM } from './connection.ts';
+import { connectTo, forms, STREAM } from './connection.ts';
 import { PEERS_FILE, peersOf } from './peers.ts';
 import { startCommand } from './start.ts';
 import { requireSyncInterval } from './sync-interval.ts';
@@ -45,6 +45,13 @@ export default defineSystem({
         'where registers are read: leader reads from the stream’s leader; direct reads from any replica, as key-value stores do',
       default: 'leader',
       choices: ['leader', 'direct'],
+    },
+    history: {
+      about:
+        'how many values of each register the stream keeps, like the history of a key-value store; 0: all of them',
+      default: '0',
+      choices: ['0', '1', '5'],
+      variations: ['0', '1', '5'],
     },
     version: versions.option,
   },
@@ -95,15 +102,18 @@ export default defineSystem({
    * Creating the stream is retried, because at first the leader either does not respond or does not yet know how much
    * space the other servers have.
    */
-  setup: (nodes, context) =>
+  setup: (nodes, context, workload) =>
     eventually(context, 'the stream exists', async () => {
       const { nats, manager } = await connectTo((nodes[0] as Node).address('client'), REQUEST_TIMEOUT_MS);
+      const history = Number(context.settings.options['history'] ?? 0);
       try {
         await manager.streams.add({
           name: STREAM,
           subjects: ['register.*', 'set.*', 'log.*', 'queue.*', 'watch.*', 'ids'],
           num_replicas: Math.min(nodes.length, MAX_REPLICAS),
           allow_direct: true,
+          allow_rollup_hdrs: true,
+          ...(workload === 'register' && history > 0 && { max_msgs_per_subject: history }),
         });
       } finally {
         await nats.close();
@@ -121,6 +131,10 @@ export default defineSystem({
     'the cluster elected a new metadata leader': /Self is new JetStream cluster metadata leader/,
   },
   clients: [...clients, watchClient],
+  forms,
+  // Every message has a checksum, and a replica is meant to copy what it has lost from the others.
+  toleratesDamagedFiles: true,
+  files: ['jetstream/**/*.blk', 'jetstream/**/snapshots/*'],
   // A server must be restarted after a disk write fails (nats-io/nats-server#7788).
   intolerantOf: ['limit'],
   // The queue does not guarantee FIFO order. A client receives a message and acknowledges it later, so another client

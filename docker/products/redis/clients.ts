@@ -8,6 +8,7 @@ import register from 'labrys/workloads/register';
 import set from 'labrys/workloads/set';
 import uniqueIds from 'labrys/workloads/unique-ids';
 import type { Command, Reply } from './connection.ts';
+import { formsOfRead, formsOfWrite, read, write } from './forms.ts';
 import type { RedisStore } from './store.ts';
 
 /**
@@ -20,30 +21,40 @@ export function redisClients(openStore: (connection: Connection) => RedisStore):
     on(register, (store) => {
       const keyOf = (key: Key): string => `register/${key}`;
       return {
-        read: async ({ key, signal }) => parseNumber(await store.read(key, ['GET', keyOf(key)], signal)),
-        write: async ({ key, value, signal }) =>
-          void (await store.write(key, ['SET', keyOf(key), `${value}`], signal)),
-        delete: async ({ key, signal }) => void (await store.write(key, ['DEL', keyOf(key)], signal)),
-        cas: async ({ key, value: [from, to], signal }) =>
-          (await store.write(key, script(COMPARE_AND_SET, [keyOf(key)], [from, to]), signal)) === 1,
+        read: async (call) => parseNumber(await read(store, call, ['GET', keyOf(call.key)])),
+        async write(call) {
+          const given = [keyOf(call.key), `${call.value}`];
+          await write(store, call, ['SET', ...given], ['GETSET', ...given]);
+        },
+        delete: async (call) =>
+          void (await write(store, call, ['DEL', keyOf(call.key)], ['UNLINK', keyOf(call.key)])),
+        cas: async (call) =>
+          (await write(store, call, script(COMPARE_AND_SET, [keyOf(call.key)], call.value))) === 1,
       };
     }),
     on(set, (store) => {
       const keyOf = (key: Key): string => `set/${key}`;
       return {
-        add: async ({ key, value, signal }) =>
-          void (await store.write(key, ['SADD', keyOf(key), `${value}`], signal)),
-        read: async ({ key, signal }) =>
-          ((await store.read(key, ['SMEMBERS', keyOf(key)], signal)) as readonly string[]).map(Number),
+        add: async (call) => void (await write(store, call, ['SADD', keyOf(call.key), `${call.value}`])),
+        async read(call) {
+          const key = keyOf(call.key);
+          return ((await read(store, call, ['SMEMBERS', key], ['SUNION', key])) as readonly string[]).map(
+            Number,
+          );
+        },
       };
     }),
     on(listAppend, (store) => ({
-      async txn({ value: steps, signal }) {
+      async txn({ value: steps, form, signal }) {
         const commands = steps.map(([f, key, element]): Command => {
           // The hash tag in braces puts all lists in the same slot, which Redis Cluster requires for the keys of a
           // transaction.
           const list = `{list}/${key}`;
-          return f === 'r' ? ['LRANGE', list, '0', '-1'] : ['RPUSH', list, `${element as number}`];
+          return form(
+            f === 'r'
+              ? formsOfRead(['LRANGE', list, '0', '-1'])
+              : formsOfWrite(['RPUSH', list, `${element as number}`]),
+          );
         });
         const replies = await store.transaction('list', commands, signal);
         return steps.map((step, i): MicroOperation => {
@@ -55,33 +66,39 @@ export function redisClients(openStore: (connection: Connection) => RedisStore):
     on(counter, (store) => {
       const keyOf = (key: Key): string => `counter/${key}`;
       return {
-        read: async ({ key, signal }) => parseNumber(await store.read(key, ['GET', keyOf(key)], signal)) ?? 0,
-        add: async ({ key, value, signal }) =>
-          void (await store.write(key, ['INCRBY', keyOf(key), `${value}`], signal)),
+        read: async (call) => parseNumber(await read(store, call, ['GET', keyOf(call.key)])) ?? 0,
+        async add(call) {
+          const given = [keyOf(call.key), `${call.value}`];
+          await write(store, call, ['INCRBY', ...given], ['INCRBYFLOAT', ...given]);
+        },
       };
     }),
     on(bank, (store) => {
       const keyOf = (key: Key): string => `bank/${key}`;
       return {
-        async read({ key, value: accounts, signal }) {
-          const all = Array.from({ length: accounts }, (_, account) => `${account}`);
-          const balances = (await store.read(key, ['HMGET', keyOf(key), ...all], signal)) as readonly Reply[];
+        async read(call) {
+          const all = Array.from({ length: call.value }, (_, account) => `${account}`);
+          const balances = (await read(store, call, ['HMGET', keyOf(call.key), ...all])) as readonly Reply[];
           return balances.map((balance) => parseNumber(balance) ?? INITIAL_BALANCE);
         },
-        transfer: async ({ key, value, signal }) =>
-          (await store.write(key, script(TRANSFER, [keyOf(key)], [...value, INITIAL_BALANCE]), signal)) === 1,
+        transfer: async (call) =>
+          (await write(
+            store,
+            call,
+            script(TRANSFER, [keyOf(call.key)], [...call.value, INITIAL_BALANCE]),
+          )) === 1,
       };
     }),
     on(queue, (store) => {
       const keyOf = (key: Key): string => `queue/${key}`;
       return {
-        enqueue: async ({ key, value, signal }) =>
-          void (await store.write(key, ['RPUSH', keyOf(key), `${value}`], signal)),
-        dequeue: async ({ key, signal }) => parseNumber(await store.write(key, ['LPOP', keyOf(key)], signal)),
+        enqueue: async (call) => void (await write(store, call, ['RPUSH', keyOf(call.key), `${call.value}`])),
+        dequeue: async (call) => parseNumber(await write(store, call, ['LPOP', keyOf(call.key)])),
       };
     }),
     on(uniqueIds, (store) => ({
-      generate: async ({ signal }) => Number(await store.write('ids', ['INCR', 'ids'], signal)),
+      generate: async (call) =>
+        Number(await write(store, { ...call, key: 'ids' }, ['INCR', 'ids'], ['INCRBY', 'ids', '1'])),
     })),
   ];
 }

@@ -14,7 +14,42 @@ export const replicationOptions = {
     default: 'everysec',
     choices: ['everysec', 'always', 'off'],
   },
+  thresholds: {
+    about:
+      'small: tiny limits for the append-only file, the replication backlog and compact encodings, so that rewrites, full copies and conversions are frequent',
+    default: 'default',
+    choices: ['default', 'small'],
+    variations: ['default', 'small'],
+  },
+  'full-sync': {
+    about:
+      'how a replica copies the data set. diskless: the primary streams it; disk: both use a file; memory: neither does',
+    default: 'diskless',
+    choices: ['diskless', 'disk', 'memory'],
+    variations: ['diskless', 'disk', 'memory'],
+  },
+  'aof-format': {
+    about: 'whether a rewritten append-only file begins with a snapshot, or consists of commands',
+    default: 'snapshot',
+    choices: ['snapshot', 'commands'],
+    variations: ['snapshot', 'commands'],
+  },
 } satisfies System['options'];
+
+/** The settings for `thresholds=small`. Every version accepts these names, although later ones prefer `listpack`. */
+const SMALL_THRESHOLDS = {
+  'auto-aof-rewrite-min-size': '32kb',
+  'repl-backlog-size': '16kb',
+  'set-max-intset-entries': '8',
+  'hash-max-ziplist-entries': '2',
+  'list-max-ziplist-size': '4',
+  'list-compress-depth': '1',
+};
+
+const FULL_SYNCS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
+  disk: { 'repl-diskless-sync': 'no' },
+  memory: { 'repl-diskless-load': 'swapdb' },
+};
 
 /**
  * Returns the initial `redis.conf`, which a server rewrites when Sentinel changes its role. Throws a UsageError if an
@@ -43,6 +78,9 @@ export function serverConfig(
     'repl-diskless-sync-delay': '0',
     'repl-ping-replica-period': '1',
     'repl-timeout': '5',
+    ...(options['thresholds'] === 'small' && SMALL_THRESHOLDS),
+    ...FULL_SYNCS[options['full-sync'] ?? ''],
+    ...(options['aof-format'] === 'commands' && { 'aof-use-rdb-preamble': 'no' }),
     ...additional,
   });
 }

@@ -5,6 +5,7 @@ import { redisClients } from './clients.ts';
 import { replicationOptions, sentinelConfig, serverConfig } from './config.ts';
 import { sendOnce, serverVersion, type Reply } from './connection.ts';
 import { findPrimaries } from './find-primaries.ts';
+import { forms } from './forms.ts';
 import { GET_PRIMARY, SERVICE, sentinelStore } from './sentinel-store.ts';
 import { offsetsClient } from './sessions.ts';
 
@@ -143,6 +144,7 @@ export const sentinelSystem = (
       }),
     }),
     clients: [...redisClients(sentinelStore), offsetsClient],
+    forms,
   });
 
 /**

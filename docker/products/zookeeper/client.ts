@@ -1,4 +1,4 @@
-import { type Connection, NotApplied } from 'labrys';
+import { type ChooseForm, type Connection, NotApplied } from 'labrys';
 import { create, type NodeData, getChildren, getData, setData, sync } from './requests.ts';
 import { ZooKeeperError, Session } from './session.ts';
 
@@ -37,22 +37,23 @@ export class ZooKeeperClient {
   }
 
   /** Sets the data of a znode, and creates the znode if necessary. */
-  async write(path: string, data: string, signal: AbortSignal): Promise<void> {
+  async write(path: string, data: string, signal: AbortSignal, form?: ChooseForm): Promise<void> {
     const session = await this.session();
     // Try to update the znode, and create it if it does not exist. If both requests fail, another client created the
     // znode in between, so we try again.
     for (;;) {
-      if (await succeedsUnless('no node', setData(session, path, data, -1, signal))) return;
-      if (await succeedsUnless('node exists', create(session, path, data, 'persistent', signal))) return;
+      if (await succeedsUnless('no node', setData(session, path, data, -1, signal, form))) return;
+      if (await succeedsUnless('node exists', create(session, path, data, 'persistent', signal, form)))
+        return;
     }
   }
 
   /** Creates an empty znode, and also its parent if necessary. */
-  async createWithParent(path: string, signal: AbortSignal): Promise<void> {
+  async createWithParent(path: string, signal: AbortSignal, form?: ChooseForm): Promise<void> {
     const session = await this.session();
-    if (await succeedsUnless('no node', create(session, path, '', 'persistent', signal))) return;
+    if (await succeedsUnless('no node', create(session, path, '', 'persistent', signal, form))) return;
     await this.ensureExists(path.slice(0, path.lastIndexOf('/')), signal);
-    await create(session, path, '', 'persistent', signal);
+    await create(session, path, '', 'persistent', signal, form);
   }
 
   /** Creates an empty znode unless it already exists. */
@@ -68,6 +69,7 @@ export class ZooKeeperClient {
     path: string,
     signal: AbortSignal,
     next: (data: string | undefined) => string | undefined,
+    form?: ChooseForm,
   ): Promise<boolean> {
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       const current = await this.getData(path, signal);
@@ -76,8 +78,8 @@ export class ZooKeeperClient {
       const session = await this.session();
       const written =
         current === undefined
-          ? await succeedsUnless('node exists', create(session, path, data, 'persistent', signal))
-          : await succeedsUnless('bad version', setData(session, path, data, current.version, signal));
+          ? await succeedsUnless('node exists', create(session, path, data, 'persistent', signal, form))
+          : await succeedsUnless('bad version', setData(session, path, data, current.version, signal, form));
       if (written) return true;
     }
     throw new NotApplied(`the update conflicted with others ${MAX_ATTEMPTS} times`);

@@ -21,11 +21,16 @@ const registerClient = on(register, (client) => {
       const found = await client.getData(pathOf(key), signal);
       return found === undefined ? null : Number(found.data);
     },
-    async write({ key, value, signal }) {
-      await client.write(pathOf(key), `${value}`, signal);
+    async write({ key, value, form, signal }) {
+      await client.write(pathOf(key), `${value}`, signal, form);
     },
-    async cas({ key, value: [from, to], signal }) {
-      return await client.update(pathOf(key), signal, (data) => (data === `${from}` ? `${to}` : undefined));
+    async cas({ key, value: [from, to], form, signal }) {
+      return await client.update(
+        pathOf(key),
+        signal,
+        (data) => (data === `${from}` ? `${to}` : undefined),
+        form,
+      );
     },
   };
 });
@@ -34,8 +39,8 @@ const registerClient = on(register, (client) => {
 const setClient = on(set, (client) => {
   const pathOf = (key: Key): string => `/set/${key}`;
   return {
-    async add({ key, value, signal }) {
-      await client.createWithParent(`${pathOf(key)}/${value}`, signal);
+    async add({ key, value, form, signal }) {
+      await client.createWithParent(`${pathOf(key)}/${value}`, signal, form);
     },
     read: async ({ key, signal }) => (await client.getChildren(pathOf(key), signal)).map(Number),
   };
@@ -46,8 +51,8 @@ const counterClient = on(counter, (client) => {
   const pathOf = (key: Key): string => `/counter/${key}`;
   return {
     read: async ({ key, signal }) => Number((await client.getData(pathOf(key), signal))?.data ?? 0),
-    async add({ key, value, signal }) {
-      await client.update(pathOf(key), signal, (data) => `${Number(data ?? 0) + value}`);
+    async add({ key, value, form, signal }) {
+      await client.update(pathOf(key), signal, (data) => `${Number(data ?? 0) + value}`, form);
     },
   };
 });
@@ -60,11 +65,18 @@ const counterClient = on(counter, (client) => {
 const queueClient = on(queue, (client) => {
   const pathOf = (key: Key): string => `/queue/${key}`;
   return {
-    async enqueue({ key, value, signal }) {
+    async enqueue({ key, value, form, signal }) {
       await client.ensureExists(pathOf(key), signal);
-      await create(await client.session(), `${pathOf(key)}/${value}-`, '', 'persistent sequential', signal);
+      await create(
+        await client.session(),
+        `${pathOf(key)}/${value}-`,
+        '',
+        'persistent sequential',
+        signal,
+        form,
+      );
     },
-    async dequeue({ key, signal }) {
+    async dequeue({ key, form, signal }) {
       for (;;) {
         const names = await client.getChildren(pathOf(key), signal);
         if (names.length === 0) return null;
@@ -73,7 +85,8 @@ const queueClient = on(queue, (client) => {
           .toSorted(([, a = ''], [, b = '']) => (a < b ? -1 : 1));
         const session = await client.session();
         for (const [element, number] of inOrder)
-          if (await remove(session, `${pathOf(key)}/${element}-${number}`, signal)) return Number(element);
+          if (await remove(session, `${pathOf(key)}/${element}-${number}`, signal, form))
+            return Number(element);
       }
     },
   };
@@ -81,7 +94,8 @@ const queueClient = on(queue, (client) => {
 
 /** Uses the transaction id (zxid) of a write as the id, since no two writes have the same zxid. */
 const uniqueIdsClient = on(uniqueIds, (client) => ({
-  generate: async ({ signal }) => Number(await setData(await client.session(), '/ids', '', -1, signal)),
+  generate: async ({ form, signal }) =>
+    Number(await setData(await client.session(), '/ids', '', -1, signal, form)),
 }));
 
 export const clients = [registerClient, setClient, counterClient, queueClient, uniqueIdsClient];

@@ -63,6 +63,10 @@ export class Reader {
     return this.#content.readBigInt64BE(this.#offset - 8);
   }
 
+  bool(): boolean {
+    return this.#content.readUInt8(this.#offset++) !== 0;
+  }
+
   /** Reads a byte string. A negative length means null, as for a znode without data, and yields an empty buffer. */
   bytes(): Buffer {
     const length = Math.max(0, this.int());

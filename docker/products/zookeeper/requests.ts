@@ -1,5 +1,6 @@
+import { type ChooseForm, Violation } from 'labrys';
 import { Writer, type Reader } from './jute.ts';
-import { ZooKeeperError, type Session } from './session.ts';
+import { REJECTIONS, ZooKeeperError, type Session } from './session.ts';
 
 const CREATE = 1;
 const DELETE = 2;
@@ -8,7 +9,57 @@ const GET_DATA = 4;
 const SET_DATA = 5;
 const GET_CHILDREN = 8;
 const SYNC = 9;
+const CHECK = 13;
+const MULTI = 14;
+const CREATE_2 = 15;
 const SET_WATCHES_2 = 105;
+/** The type of a result in a transaction that has failed. */
+const FAILED = -1;
+
+/** The names of the forms of a write. */
+export const FORMS = ['create-with-stat', 'multi', 'multi-with-check', 'failed-multi'];
+
+/**
+ * Sends a write, either alone or in a transaction (`multi`). With the form `failed-multi`, the write is first sent in a
+ * transaction that fails after it, which must leave no trace.
+ */
+async function write<T>(
+  session: Session,
+  [type, body]: readonly [type: number, body: Writer],
+  read: (reply: Reader) => T,
+  signal: AbortSignal,
+  form?: ChooseForm,
+): Promise<T> {
+  const header = (kind: number, isLast = false): Writer => new Writer().int(kind).bool(isLast).int(-1);
+  const multi = (checked?: string): Promise<T> => {
+    const all = header(type).append(body);
+    if (checked !== undefined) all.append(header(CHECK).bytes(checked).int(-1));
+    const readFirst = (reply: Reader): T | Error => {
+      const [kind] = [reply.int(), reply.bool(), reply.int()];
+      if (kind !== FAILED) return read(reply);
+      // The code is 0 if the write itself could have been applied.
+      const code = reply.int();
+      return code === 0 || REJECTIONS[code]
+        ? new ZooKeeperError(REJECTIONS[code] ?? 'rolled back')
+        : new Error(`error ${code}`);
+    };
+    return session
+      .request(MULTI, all.append(header(-1, true)), readFirst, signal)
+      .then((result) => (result instanceof Error ? Promise.reject(result) : result));
+  };
+  if (form?.({ plain: false, 'failed-multi': true })) {
+    const failed = await multi('/absent').then(
+      () => false,
+      (error: Error) => error instanceof ZooKeeperError || Promise.reject(error),
+    );
+    if (!failed)
+      throw new Violation('a transaction succeeded although it required a znode that does not exist');
+  }
+  const alone = (): Promise<T> => session.request(type, body, read, signal);
+  return await (
+    form?.({ plain: alone, multi: () => multi(), 'multi-with-check': () => multi('/') }) ?? alone
+  )();
+}
 
 /** The data of a znode and its version, which is the number of times that the data has changed. */
 export interface NodeData {
@@ -35,10 +86,12 @@ export function create(
   data: string,
   mode: CreateMode,
   signal: AbortSignal,
+  form?: ChooseForm,
 ): Promise<string> {
   const openAcl = new Writer().int(1).int(31).bytes('world').bytes('anyone');
   const body = new Writer().bytes(path).bytes(data).append(openAcl).int(FLAGS[mode]);
-  return session.request(CREATE, body, (reply) => reply.text(), signal);
+  const type = form?.({ plain: CREATE, 'create-with-stat': CREATE_2 }) ?? CREATE;
+  return write(session, [type, body], (reply) => reply.text(), signal, form);
 }
 
 /**
@@ -71,14 +124,20 @@ export function setData(
   data: string,
   version: number,
   signal: AbortSignal,
+  form?: ChooseForm,
 ): Promise<bigint> {
   const body = new Writer().bytes(path).bytes(data).int(version);
-  return session.request(SET_DATA, body, (reply) => readStat(reply).mzxid, signal);
+  return write(session, [SET_DATA, body], (reply) => readStat(reply).mzxid, signal, form);
 }
 
 /** Deletes a znode. Resolves with false if it does not exist. */
-export async function remove(session: Session, path: string, signal: AbortSignal): Promise<boolean> {
-  const request = session.request(DELETE, new Writer().bytes(path).int(-1), () => true, signal);
+export async function remove(
+  session: Session,
+  path: string,
+  signal: AbortSignal,
+  form?: ChooseForm,
+): Promise<boolean> {
+  const request = write(session, [DELETE, new Writer().bytes(path).int(-1)], () => true, signal, form);
   return (await undefinedIfMissing(request)) === true;
 }
 

@@ -14,7 +14,7 @@ const PING = 11;
 const CLOSE = -11;
 
 /** Error codes with which a server rejects a request without executing it. The session continues. */
-const REJECTIONS: Readonly<Record<number, string>> = {
+export const REJECTIONS: Readonly<Record<number, string>> = {
   [-101]: 'no node',
   [-103]: 'bad version',
   [-110]: 'node exists',

@@ -190,6 +190,7 @@ function describeWorkload({ name, about, defaults, models }: AnyWorkload): ListE
 const TARGETS: Readonly<Record<string, string>> = {
   one: 'one node, chosen at random',
   leader: 'the current leader',
+  last: 'always the last node',
   service: 'each service in turn',
   link: 'each link that is in use, in turn',
   clients: 'the links from the clients to the nodes',

@@ -14,7 +14,9 @@ const DEFAULT_WEIGHT = { scenario: 1, plain: 0.7 } as const;
  * al., 2012).
  */
 export function drawByRole(supported: readonly Fault[], test: TestToDraw): readonly Fault[] {
-  const drawn = drawScenarioOrPlain(supported, test);
+  // Among many other faults, a test has time for only one or two maintenance commands.
+  const drawn =
+    test.role.faults === 'mix' && isQuiet(supported, test) ? [] : drawScenarioOrPlain(supported, test);
   return test.role.favorsMaintenance ? withMaintenance(drawn, supported) : drawn;
 }
 
@@ -97,14 +99,17 @@ export const hasTransactions = (workload: Pick<AnyWorkload, 'models'> | undefine
 
 const isMaintenance = ({ needsFeatures = [] }: Fault): boolean => needsFeatures.includes('admin');
 
+/** Returns whether a test may run maintenance commands and no other faults, so that many transactions race with them. */
+const isQuiet = (supported: readonly Fault[], { role, hasTransactions }: TestToDraw): boolean =>
+  role.favorsMaintenance === true && hasTransactions === true && supported.some(isMaintenance);
+
 /**
  * Chooses the faults for a test of a single real server. It always runs maintenance commands, because few other faults
  * apply to it. The common faults keep the server down for much of the time, but transactions race with maintenance
  * commands only while the server is busy. Half of the tests with transactions therefore have no other faults.
  */
 export function drawForOneServer(supported: readonly Fault[], test: TestToDraw): readonly Fault[] {
-  const isQuiet = test.role.favorsMaintenance && test.hasTransactions && supported.some(isMaintenance);
-  return withMaintenance(isQuiet ? [] : drawCommon(supported, test), supported);
+  return withMaintenance(isQuiet(supported, test) ? [] : drawCommon(supported, test), supported);
 }
 
 /** The faults that have at least this weight are the common ones. */

@@ -1,4 +1,6 @@
+import type { ModelName } from 'knossos-js';
 import { expect, test } from 'vitest';
+import { prepare } from '../prepare.ts';
 import { divideRealSwarm } from './divide.ts';
 import { drawTest, type DrawnTest } from './draw-test.ts';
 import { loadSystem, loadWorkload } from '../plugins.ts';
@@ -84,14 +86,15 @@ test('a simulated swarm draws every workload of a system', async () => {
   expect(drawn).toEqual(new Set(raft.clients.map(({ workload }) => workload)));
 });
 
-const ALWAYS = ['register', 'set', 'counter', 'unique-ids'];
+const ALWAYS = ['register', 'set', 'counter'];
 
 test.each([
-  ['galera', {}, ['bank']],
-  ['galera', { isolation: 'serializable' }, ['bank']],
+  ['galera', {}, ['bank', 'unique-ids']],
+  ['galera', { isolation: 'serializable' }, ['bank', 'unique-ids']],
   ['postgresql', {}, ['bank', 'list-append', 'predicates', 'sessions']],
-  ['postgresql', { isolation: 'repeatable-read' }, ['bank', 'sessions']],
-  ['patroni', { isolation: 'read-committed' }, []],
+  ['postgresql', { isolation: 'repeatable-read' }, ['bank', 'list-append', 'predicates', 'sessions']],
+  ['postgresql', { isolation: 'read-committed' }, ['list-append', 'sessions']],
+  ['patroni', { isolation: 'read-committed' }, ['unique-ids']],
 ])('a swarm of %s %j draws only workloads whose guarantees it has', async (name, options, more) => {
   const system = await loadSystem(name);
   const drawn = new Set<string | undefined>();
@@ -123,4 +126,37 @@ test('the first tests of a swarm on real nodes use every value of every setting'
       expectDealt(values, (one) => one.options.with?.[name]);
     expectDealt([true, false], (one) => one.role.favorsMaintenance);
   }
+});
+
+test('a swarm varies the isolation level only as far as the workload and the requested model allow', async () => {
+  const levelsOf = async (given: TestOptions, models?: ModelName[]) => {
+    const system = await loadSystem('postgresql');
+    const drawn = await Promise.all(
+      Array.from({ length: 30 }, (_, seed) => drawTest(system, given, seed, models)),
+    );
+    return [...new Set(drawn.map(({ options }) => options.options?.['isolation']))].map(String).toSorted();
+  };
+  expect(await levelsOf({ workload: 'counter' })).toEqual([
+    'read-committed',
+    'repeatable-read',
+    'serializable',
+  ]);
+  expect(await levelsOf({ workload: 'bank' })).toEqual(['repeatable-read', 'serializable']);
+  expect(await levelsOf({}, ['snapshot-isolation'])).toEqual(['repeatable-read', 'serializable']);
+  expect(await levelsOf({ workload: 'list-append' }, ['serializable'])).toEqual(['serializable']);
+});
+
+test('a swarm damages files only if the system tolerates that, and only on the last of at least three nodes', async () => {
+  const faultsOf = async (system: string, nodes: number) => {
+    const { faultKinds, options } = await prepare(
+      system,
+      { nemesis: 'swarm', nodes, seed: 1 },
+      { checkMachine: false },
+    );
+    expect(options.nemesis).not.toMatch(/(bit-flips|truncated-files)(?!:last)/);
+    return faultKinds?.filter((name) => ['bit-flips', 'truncated-files'].includes(name));
+  };
+  expect(await faultsOf('nats', 3)).toEqual(['bit-flips', 'truncated-files']);
+  expect(await faultsOf('nats', 2)).toEqual([]);
+  expect(await faultsOf('raft', 3)).toEqual([]);
 });

@@ -3,12 +3,13 @@ import { NotApplied, type Runtime } from '../../../../harness/index.ts';
 import { invocation, testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
 import { realTime } from '../../../../harness/support/time-real.ts';
 import watch from '../../../../workloads/watch.ts';
+import { testForms } from '../../testing/forms.ts';
 import { inSession, newSession, testSessionTokens } from '../../testing/sessions.ts';
 import { testWatches } from '../../testing/watches.ts';
 import { admin } from '../admin.ts';
 import system from '../system.ts';
 
-/** Defines the tests for the etcd clients that use a revision as their session token. */
+/** Defines the tests for the etcd clients that use a revision as their session token, and for the forms. */
 export function etcdSessions(runtime: Runtime): void {
   const etcd = testCluster(system, runtime);
   testWatches(etcd, 'all');
@@ -33,4 +34,5 @@ export function etcdSessions(runtime: Runtime): void {
   });
 
   testSessionTokens(etcd, { reads: 'serializable' });
+  testForms(etcd);
 }

@@ -9,6 +9,7 @@ import register from '../../../../workloads/register.ts';
 import uniqueIds from '../../../../workloads/unique-ids.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import { Stream } from '../connection.ts';
+import { testForms } from '../../testing/forms.ts';
 import { testWatches } from '../../testing/watches.ts';
 import system from '../system.ts';
 
@@ -19,6 +20,7 @@ const options = { version: '2.9.10' };
 export function natsConformance(runtime: Runtime): void {
   const nats = testCluster(system, runtime, { options });
   testWatches(nats, 'all');
+  testForms(nats);
 
   test('each data type works through several nodes', async () => {
     const [one, other] = [await nats.openClient(register, 'n1'), await nats.openClient(register, 'n2')];

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Runtime } from '../../../../harness/index.ts';
 import register from '../../../../workloads/register.ts';
+import { testForms } from '../../testing/forms.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import system from '../system.ts';
@@ -17,6 +18,7 @@ export function redisClusterConformance(
   const cluster = testCluster(system, runtime);
 
   testWorkloads(cluster);
+  testForms(cluster);
 
   test('three nodes are primaries, and three are replicas', async () => {
     expect((await cluster.leaders()).map(({ node }) => node)).toEqual(['n1', 'n2', 'n3']);

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { Node, Runtime, System } from '../../../../harness/index.ts';
 import register from '../../../../workloads/register.ts';
 import uniqueIds from '../../../../workloads/unique-ids.ts';
+import { testForms } from '../../testing/forms.ts';
 import { testSessionTokens } from '../../testing/sessions.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
@@ -19,6 +20,7 @@ export function sentinelConformance(
   const redis = testCluster(system, runtime);
 
   testWorkloads(redis);
+  testForms(redis);
   if (!thorough) return;
   testSessionTokens(redis);
 

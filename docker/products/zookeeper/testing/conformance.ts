@@ -6,6 +6,7 @@ import register from '../../../../workloads/register.ts';
 import set from '../../../../workloads/set.ts';
 import uniqueIds from '../../../../workloads/unique-ids.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
+import { testForms } from '../../testing/forms.ts';
 import { testSessionTokens } from '../../testing/sessions.ts';
 import { testWatches } from '../../testing/watches.ts';
 import system from '../system.ts';
@@ -17,6 +18,7 @@ import system from '../system.ts';
  */
 export function zookeeperConformance(runtime: Runtime, { thorough }: { readonly thorough: boolean }): void {
   const zookeeper = testCluster(system, runtime);
+  if (thorough) testForms(zookeeper);
   if (thorough) testWatches(zookeeper, 'coalesced');
   if (thorough) testSessionTokens(zookeeper, { reads: 'local' });
 
