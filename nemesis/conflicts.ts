@@ -6,6 +6,8 @@ import { nothing, once } from './shared/heal.ts';
 
 /** How long the fault tries to cause a first conflict before it is skipped, in milliseconds. */
 const FIRST_CONFLICT_MS = 3000;
+/** Odd and even rounds use different methods, so both are tried however slow the database is. */
+const MIN_ROUNDS = 2;
 /**
  * The database's replies are delayed by a time in this range, in milliseconds. Transactions then stay open for long
  * enough to be hit at any step, including the one between their last statement and their commit.
@@ -58,7 +60,9 @@ const conflicts: Fault = {
       ].join(', and ');
 
     const end = time.now() + FIRST_CONFLICT_MS * 1e6;
-    const failure = await competeUntil(() => hasEffect() || time.now() >= end);
+    const failure = await competeUntil(
+      () => hasEffect() || (time.now() >= end && total.rounds >= MIN_ROUNDS),
+    );
     if (!hasEffect()) {
       await rival.close();
       return nothing(

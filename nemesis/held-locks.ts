@@ -4,6 +4,9 @@ import { confirmed, indeterminate, messageOf, probed } from './shared/evidence.t
 import { nothing, once } from './shared/heal.ts';
 import { BEYOND_TIMEOUTS_MS } from './shared/timeouts.ts';
 
+/** How often the test write is repeated after the fault, because it may queue behind the application's backlog. */
+const RETRIES = 8;
+
 /**
  * Locks tables that the application is writing, as a migration or a backup does. The database still accepts
  * connections, and transactions still begin, so every pooled connection ends up waiting in the middle of one.
@@ -30,7 +33,8 @@ const heldLocks: Fault = {
     }
     const expectWrites = (areBlocked: boolean) =>
       probed(async () => {
-        const found = await rival.blocksWrites();
+        let found = await rival.blocksWrites();
+        for (let left = RETRIES; left > 0 && found && !areBlocked; left--) found = await rival.blocksWrites();
         const seen = `a test write to ${service} ${found ? 'had to wait' : 'did not have to wait'}`;
         return found === areBlocked ? confirmed(seen) : indeterminate(seen);
       });

@@ -22,8 +22,8 @@ const [DATA, PAGE] = ['jsonl', 'md'].map((type) => join(root, `docs/reference/dr
 const FAULTS: Readonly<Record<string, string>> = {
   'lost-reply': '15s',
   'lost-request': '15s',
-  stall: '36s',
-  'held-locks': '36s',
+  stall: '40s',
+  'held-locks': '40s',
   conflicts: '28s',
 };
 const appliesTo = (stack: string, fault: string): boolean =>

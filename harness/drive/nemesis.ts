@@ -61,6 +61,8 @@ const aimMs = 500;
 const exclusiveWaitMs = 10_000;
 /** A run has time for only a few long faults, so each of them waits up to this long for the application to recover. */
 const longFaultWaitMs = 30_000;
+/** An application counts as recovered after this many writes, by which time its pools have connections again. */
+const longFaultWrites = 20;
 
 /**
  * How long after a fault a process may still exit as a result of that fault. Redis, for example, exits up to two
@@ -450,13 +452,14 @@ export class Nemesis {
     const { time, scenario } = this.#request;
     const before = scenario.acknowledgedWrites();
     const isLong = this.#request.faults.some((one) => one.name === next && one.minDurationMs !== undefined);
-    if (before === 0 || (before === this.#stalledAtWrites && !isLong)) return;
+    if (before === this.#stalledAtWrites && !isLong) return;
+    const wanted = before + (isLong ? longFaultWrites : 1);
     for (
       const end = time.now() + (isLong ? longFaultWaitMs : exclusiveWaitMs) * 1e6;
       time.now() < end;
       await time.sleep(retryMs, signal)
     )
-      if (scenario.acknowledgedWrites() > before) return;
+      if (scenario.acknowledgedWrites() >= wanted) return;
     this.#stalledAtWrites = before;
   }
 

@@ -94,7 +94,14 @@ class MysqlRival implements Rival {
   /** Takes the lock of `mysqldump`, which lets transactions begin and read, and stops them at a write. */
   async lock(): Promise<string> {
     this.#locked = halfOf(this.#tables, this.#context);
-    await this.#session.query(`LOCK TABLES ${this.#locked.map(({ name }) => `${name} READ`).join(', ')}`);
+    const lock = (mode: string, seconds: number) =>
+      this.#session
+        .query(`SET lock_wait_timeout = ${seconds}`)
+        .then(() =>
+          this.#session.query(`LOCK TABLES ${this.#locked.map(({ name }) => `${name} ${mode}`).join(', ')}`),
+        );
+    // MySQL lets writers overtake a request for a read lock, so a busy table may have to be locked for readers too.
+    await lock('READ', 1).catch(() => lock('WRITE', REQUEST_MS / 1000));
     return this.#locked.map(({ name }) => name.replaceAll('`', '')).join(', ');
   }
 

@@ -185,17 +185,22 @@ class PostgresqlRival implements Rival {
    */
   async #rewrite(): Promise<Conflicts> {
     const columns = await this.#session.query<{ name: string; column: string }>(REWRITABLE, [this.#tables]);
-    await this.#begin('SERIALIZABLE');
-    for (const table of this.#tables) await this.#session.query(`SELECT count(*) FROM ONLY ${table}`);
-    let rewritten = 0;
-    for (const { name, column } of halfOf(columns, this.#context)) {
+    const updates = halfOf(columns, this.#context).map(({ name, column }, i) => {
       const rows = `ctid = ANY (ARRAY(${recentRows(name, 'true')}))`;
-      const update = `UPDATE ONLY ${name} SET ${column} = ${column} WHERE ${rows} RETURNING 1`;
-      rewritten += (await this.#session.query(update)).length;
-    }
+      return `u${i} AS (UPDATE ONLY ${name} SET ${column} = ${column} WHERE ${rows} RETURNING 1)`;
+    });
+    if (updates.length === 0) return NO_CONFLICTS;
+    const countOf = (tables: readonly string[]): string =>
+      tables.map((table) => `(SELECT count(*) FROM ${table})`).join(' + ');
+    await this.#begin('SERIALIZABLE');
+    // A single statement is the least likely to fail because the application has changed one of the rows meanwhile.
+    const [counts] = await this.#session.query<{ written: string }>(
+      `WITH ${updates.join(', ')}
+       SELECT ${countOf(updates.map((_, i) => `u${i}`))} AS written, ${countOf(this.#tables)} AS read`,
+    );
     await this.#session.query('COMMIT');
     await this.#context.time.sleep(GATHER_MS);
-    return { refused: 0, rewritten };
+    return { refused: 0, rewritten: Number(counts?.written) };
   }
 
   async #begin(isolation: string): Promise<void> {
@@ -249,6 +254,8 @@ async function connect(login: DatabaseLogin, database: string): Promise<Session>
     await client.query(
       `SET statement_timeout = ${REQUEST_MS}; SET lock_timeout = ${REQUEST_MS / 2}; SET idle_in_transaction_session_timeout = 0`,
     );
+    // Let the application's sessions be the ones to find a deadlock. Only a superuser may set this.
+    await client.query(`SET deadlock_timeout = ${REQUEST_MS}`).catch(() => {});
   } catch (error) {
     close();
     throw error;
