@@ -14,7 +14,6 @@ interface Issue {
   readonly title: string;
   readonly state: string;
   readonly comments: number;
-  readonly labels: readonly unknown[];
 }
 
 const REPOSITORY = 'repos/ada/tracker';
@@ -34,16 +33,12 @@ async function api<T>(
     headers,
     body: JSON.stringify(body),
   });
+  if (response.status === 401) throw new Error('the token was rejected');
   return (await response.json()) as T;
 }
 
-async function allIssues(context: ActionContext): Promise<readonly Issue[]> {
-  const query = `SELECT coalesce(json_agg(i), '[]') FROM (
-    SELECT index AS number, name AS title, CASE WHEN is_closed THEN 'closed' ELSE 'open' END AS state,
-      num_comments AS comments, ARRAY(SELECT label_id FROM issue_label WHERE issue_id = issue.id) AS labels
-    FROM issue) AS i`;
-  return JSON.parse(await context.exec('db', ['psql', '-Atc', query])) as Issue[];
-}
+const count = async ({ exec }: ActionContext, query: string): Promise<number> =>
+  Number(await exec('db', ['psql', '-Atc', `SELECT count(*) FROM ${query}`]));
 
 const tracker = application({
   async setup({ exec, fetch }) {
@@ -84,19 +79,24 @@ const tracker = application({
         if ('comment' in earlier) assert.equal(issue.comments, 1);
       },
     },
-    'an issue is stored with all of its labels or not at all': {
+    'an issue is stored with both of its labels or not at all': {
+      within: '5s',
+      eventually: async (context) =>
+        (await count(context, 'issue WHERE 2 <> (SELECT count(*) FROM issue_label WHERE issue_id = issue.id)')) === 0,
+    },
+    // This is a single query, because a request that its client has given up on may still be running.
+    'the repository counts its issues correctly': {
       within: '5s',
       async eventually(context) {
-        const partial = (await allIssues(context)).filter((issue) => issue.labels.length !== labels.length);
-        assert.deepEqual(partial, []);
+        const actual = '(SELECT count(*), count(*) FILTER (WHERE is_closed) FROM issue)';
+        assert.equal(await count(context, `repository WHERE (num_issues, num_closed_issues) <> ${actual}`), 0);
       },
     },
-    'the repository counts its open issues correctly': {
-      within: '5s',
-      async eventually(context) {
-        const open = (await allIssues(context)).filter(({ state }) => state === 'open');
-        const repository = await api<{ open_issues_count: number }>(context, `GET ${REPOSITORY}`);
-        assert.equal(repository.open_issues_count, open.length);
+    // Gitea 1.25.5 violates this while its database is down.
+    'a valid token is not rejected': {
+      async always({ fetch, node }) {
+        const { status } = await fetch(`http://${node}/api/v1/user`, { headers: { authorization: `token ${token}` } });
+        assert.equal(status, 200);
       },
     },
   },
