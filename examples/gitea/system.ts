@@ -82,20 +82,28 @@ const tracker = application({
     'an issue is stored with both of its labels or not at all': {
       within: '5s',
       eventually: async (context) =>
-        (await count(context, 'issue WHERE 2 <> (SELECT count(*) FROM issue_label WHERE issue_id = issue.id)')) === 0,
+        (await count(
+          context,
+          'issue WHERE 2 <> (SELECT count(*) FROM issue_label WHERE issue_id = issue.id)',
+        )) === 0,
     },
     // This is a single query, because a request that its client has given up on may still be running.
     'the repository counts its issues correctly': {
       within: '5s',
       async eventually(context) {
         const actual = '(SELECT count(*), count(*) FILTER (WHERE is_closed) FROM issue)';
-        assert.equal(await count(context, `repository WHERE (num_issues, num_closed_issues) <> ${actual}`), 0);
+        assert.equal(
+          await count(context, `repository WHERE (num_issues, num_closed_issues) <> ${actual}`),
+          0,
+        );
       },
     },
     // Gitea 1.25.5 violates this while its database is down.
     'a valid token is not rejected': {
       async always({ fetch, node }) {
-        const { status } = await fetch(`http://${node}/api/v1/user`, { headers: { authorization: `token ${token}` } });
+        const { status } = await fetch(`http://${node}/api/v1/user`, {
+          headers: { authorization: `token ${token}` },
+        });
         assert.equal(status, 200);
       },
     },

@@ -42,11 +42,16 @@ test.skipIf(missing)(
     writeFileSync(system, SYSTEM);
     const run = (...words: string[]) => compose(['-f', file, ...words], { engine: url });
 
-    expect(await labrys('try', system)).toMatchObject({ code: 3, stderr: expect.stringContaining('is not running app') });
+    expect(await labrys('try', system)).toMatchObject({
+      code: 3,
+      stderr: expect.stringContaining('is not running app'),
+    });
     try {
       await run('up', '--detach');
       const { code, stdout } = await labrys('try', system);
-      expect(stdout).toMatch(/✓.* create.*\n.*✗.* remove: Cannot read .*\n +at .*system\.mjs:5:\d+\n.*✓.* “exists”/);
+      expect(stdout).toMatch(
+        /✓.* create.*\n.*✗.* remove: Cannot read .*\n +at .*system\.mjs:5:\d+\n.*✓.* “exists”/,
+      );
       expect(code).toBe(1);
     } finally {
       await run('down', '--timeout', '0');

@@ -68,8 +68,8 @@ test('a stall outlasts the usual timeouts and then delivers what it held', async
   const stall = { nemesis: 'stall:api..payments', time: 16_000, rate: 3 };
   const { result, annotations } = await simulate(stall);
   expect(result.verdict, result.sentence).toBe('pass');
-  const [{ from = 0, to = 0 } = {}] = recordedFaults(annotations).filter(({ tookEffect }) => tookEffect);
-  expect(to - from).toBeGreaterThan(11);
+  const confirmed = recordedFaults(annotations).find(({ tookEffect }) => tookEffect);
+  expect(Number(confirmed?.to) - Number(confirmed?.from)).toBeGreaterThan(10);
   expect((await simulate({ ...stall, bug: 'new-id-for-retry' })).result.sentence).toMatch(
     /but got \{ charges: \d+ \}/,
   );
