@@ -9,6 +9,9 @@ import { filesOf, INITIALIZE_SCRIPT, START_SCRIPT } from './start.ts';
 
 const versions = debianVersions('galera', import.meta.dirname, { '10.11.19': 'bookworm', '11.8.9': 'sid' });
 
+/** There is no option for triggers, because a trigger that is created on one of these servers does not fire on the others. */
+const { constraints: _, ...variedOptions } = schemaOptions;
+
 export default defineSystem({
   name: 'galera',
   about:
@@ -28,7 +31,7 @@ export default defineSystem({
       choices: ['0', '1', '3', '7'],
     },
     version: versions.option,
-    ...schemaOptions,
+    ...variedOptions,
   },
   packages: () => ['mysql2@3'],
   recipe: (self, members, settings) => ({
