@@ -128,7 +128,11 @@ export default defineSystem({
     );
   }),
   clients,
-  forms: mysqlForms,
+  // With forms, a group of several primaries that wait for each other's commits has stalled for good.
+  forms: (options, workload) =>
+    options['mode'] === 'multi-primary' && options['consistency']?.endsWith('after')
+      ? []
+      : mysqlForms(options, workload),
   // InnoDB's repeatable read writes to the latest version of a row, so it rules out no more of the usual anomalies than
   // read committed does.
   promises: ({ isolation }, workload) =>

@@ -10,7 +10,7 @@ import system from '../system.ts';
 export function mysqlConformance(runtime: Runtime): void {
   const product = testCluster(system, runtime, {
     workload: 'bank',
-    options: { mode: 'multi-primary', constraints: 'triggers' },
+    options: { mode: 'multi-primary', consistency: 'before', constraints: 'triggers' },
   });
 
   testForms(product);
