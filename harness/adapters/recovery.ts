@@ -27,6 +27,12 @@ const SLOW_STREAKS = [
  * step may take effect only after a while.
  */
 const MAX_REFUSALS = 5;
+/** If a particular client has not asked for its probe after this many nanoseconds, it is gone, and any client will do. */
+const ABSENT_NS = 2e9;
+
+/** Returns whether a call was rejected in an abnormal way that leaves its client and the client's session in use. */
+export const mayBeSession = ({ type, isUnsent, isRefused }: Observation<Operations>): boolean =>
+  type === 'fail' && !isUnsent && !isRefused;
 
 /** The output of a successful {@link Probe}. */
 export interface ProbeOutput {
@@ -43,6 +49,11 @@ export interface RecoveryOptions {
   readonly newKey: () => Key;
   /** The maximum number of calls that are in progress at the same time. */
   readonly concurrency: number;
+  /**
+   * If clients keep sessions, this maps each process whose last call was {@link mayBeSession | rejected} to the action
+   * of that call. The action must work again for that very client.
+   */
+  readonly rejected?: ReadonlyMap<number, string>;
 }
 
 /** The state of the attempts to perform one action through one replica. */
@@ -71,8 +82,10 @@ export class RecoveryProbes implements OperationGenerator<Operations> {
   readonly #waiting: Attempts[];
   /** The attempts that have a call in progress, by the process that makes the call. */
   readonly #running = new Map<number, Attempts>();
+  /** The processes that have got a probe of their own. */
+  readonly #probed = new Set<number>();
   #next: OperationGenerator<Operations> | undefined;
-  #giveUpAt: number | undefined;
+  #began: number | undefined;
   #now = 0;
 
   /** @param checks creates the generator that takes over once every action has recovered or run out of time */
@@ -80,13 +93,25 @@ export class RecoveryProbes implements OperationGenerator<Operations> {
     this.#options = options;
     this.#checks = checks;
     this.#waiting = [...options.steps].map(([action, steps]) => attemptsAt({ action }, steps));
+    for (const [process, action] of options.rejected ?? []) this.#probe(process, { action });
+  }
+
+  /** Makes one client repeat an action until it works. Other clients could succeed in its place with newer sessions. */
+  #probe(process: number, probe: Probe): void {
+    const steps = this.#options.steps.get(probe.action);
+    if (steps === undefined || this.#probed.has(process)) return;
+    this.#probed.add(process);
+    this.#waiting.push({ ...attemptsAt({ ...probe, process }, steps), dueAt: this.#now });
   }
 
   next(turn: Turn): Next {
     if (this.#waiting.length + this.#running.size === 0) return (this.#next ??= this.#checks()).next(turn);
     this.#now = turn.time;
-    this.#giveUpAt ??= turn.time + RECOVERY_MS * 1e6;
-    const due = this.#waiting.findIndex(({ dueAt }) => dueAt <= turn.time);
+    const began = (this.#began ??= turn.time);
+    const due = this.#waiting.findIndex(
+      ({ dueAt, probe: { process = turn.process } }) =>
+        Math.max(dueAt, began) + (process === turn.process ? 0 : ABSENT_NS) <= turn.time,
+    );
     if (due === -1 || this.#running.size >= this.#options.concurrency) return 'wait';
     const [attempts] = this.#waiting.splice(due, 1) as [Attempts];
     this.#running.set(turn.process, attempts);
@@ -100,13 +125,15 @@ export class RecoveryProbes implements OperationGenerator<Operations> {
     if (attempts === undefined || event.type === 'invoke') return;
     this.#running.delete(event.process);
     if (event.type === 'ok') this.#succeeded(attempts, event.value as ProbeOutput);
-    else if (this.#now < (this.#giveUpAt as number)) this.#failed(attempts, event);
+    else if (this.#now < (this.#began as number) + RECOVERY_MS * 1e6) this.#failed(attempts, event);
   }
 
   #succeeded(attempts: Attempts, { replicas }: ProbeOutput): void {
     const { probe, steps } = attempts;
     attempts.refusals = 0;
+    attempts.dueAt = this.#now;
     if (++attempts.step < steps.length) return void this.#waiting.push(attempts);
+    if (probe.process !== undefined) return;
     if (probe.via === undefined && replicas.length > 1)
       return void this.#waiting.push(...replicas.map((via) => attemptsAt({ ...probe, via }, steps)));
     if (attempts.streak++ === 0) attempts.since = this.#now;
@@ -118,7 +145,9 @@ export class RecoveryProbes implements OperationGenerator<Operations> {
   }
 
   /** A normal refusal does not end a streak, because a healthy system may refuse some requests, or limit their rate. */
-  #failed(attempts: Attempts, { type, isUnsent, isRefused }: Observation<Operations>): void {
+  #failed(attempts: Attempts, event: Observation<Operations>): void {
+    const { type, process, isUnsent, isRefused } = event;
+    if (this.#options.rejected && mayBeSession(event)) this.#probe(process, attempts.probe);
     const keepsKey = type === 'fail' && !isUnsent && attempts.step > 0 && attempts.refusals++ < MAX_REFUSALS;
     const endsStreak = !keepsKey && !isRefused && attempts.streak > 0;
     this.#waiting.push({

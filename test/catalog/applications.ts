@@ -113,6 +113,15 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     says: /no such order/,
   },
   {
+    behavior: 'old-logins-fail',
+    workload: 'logins',
+    about:
+      'After the database has restarted, every order with an earlier login gets 403 for good, although new logins work.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /order no longer worked .* returned 403/,
+  },
+  {
     behavior: 'no-route',
     workload: 'totals',
     about: 'Every order gets 404, and the action ignores the response.',
@@ -180,6 +189,19 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     behavior: 'plain',
     about: 'The database crashes on its own, which the test allows.',
     crashes: true,
+    verdict: 'pass',
+  },
+  {
+    behavior: 'plain',
+    workload: 'logins',
+    about: 'Logins survive a restart of the database.',
+    restarts: true,
+    verdict: 'pass',
+  },
+  {
+    behavior: 'sticky-logins',
+    workload: 'logins',
+    about: 'A login is valid only at the API server that issued it.',
     verdict: 'pass',
   },
   rests(409),

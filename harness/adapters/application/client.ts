@@ -31,11 +31,23 @@ const resultsOf = (calls: readonly ActionCall[]): ActionContext['earlier'] =>
     calls.flatMap(({ action, outcome, result }) => (outcome === 'ok' ? [[action, result]] : [])),
   );
 
-/** The node of a client, the names of all nodes that serve clients, and the client's session. */
-interface Place {
+/** The node of a client, the names of all nodes that serve clients, and the client's sessions. */
+class Place {
   readonly own: string;
   readonly all: readonly string[];
-  readonly session: ActionContext['session'];
+  readonly #sessions = new Map<string, ActionContext['session']>();
+
+  constructor(own: string, all: readonly string[]) {
+    this.own = own;
+    this.all = all;
+  }
+
+  /** Returns the session for a call that must go to the replica `via`. A login may be valid at one replica only. */
+  sessionAt(via = this.own): ActionContext['session'] {
+    const session = this.#sessions.get(via) ?? {};
+    this.#sessions.set(via, session);
+    return session;
+  }
 }
 
 /** Runs the application's `setup` function, and returns the application's clients for one run. */
@@ -50,7 +62,7 @@ export async function startApplication(
   const log = new CallLog();
   const replicasOf = new Map(Object.keys(definition.actions).map((name) => [name, new Replicas()]));
 
-  const perform = async (action: string, { own, all, session }: Place, call: Call): Promise<unknown> => {
+  const perform = async (action: string, place: Place, call: Call): Promise<unknown> => {
     const { key, signal } = call;
     const probe = call.value as Probe | undefined;
     const earlier = resultsOf(log.viewFromNow(key)());
@@ -66,10 +78,10 @@ export async function startApplication(
     const context: ActionContext = {
       ...servicesFor(services, { random: random.fork(stream), signal }, routes, exchanges),
       key: String(key),
-      session,
+      session: place.sessionAt(probe?.via),
       earlier,
       get node() {
-        return routes.choose(all, own);
+        return routes.choose(place.all, place.own);
       },
     };
     const replicas = replicasOf.get(action) as Replicas;
@@ -98,11 +110,7 @@ export async function startApplication(
       throw error;
     }
   };
-  const evaluate = async (
-    invariant: NamedInvariant,
-    { own, all, session }: Place,
-    call: Call,
-  ): Promise<Evaluation> => {
+  const evaluate = async (invariant: NamedInvariant, place: Place, call: Call): Promise<Evaluation> => {
     const { key, signal } = call;
     const calls = log.viewFromNow(key);
     const stream = random.fork(`${invariant.name} ${key} ${time.now()}`);
@@ -111,10 +119,10 @@ export async function startApplication(
       return evaluation(invariant, exchanges, {
         ...servicesFor(services, { random: stream.fork('values'), signal }, routes, exchanges),
         get node() {
-          return routes.choose(all, own);
+          return routes.choose(place.all, place.own);
         },
         calls,
-        session,
+        session: place.sessionAt(routes.via),
         get earlier() {
           return key === undefined ? {} : resultsOf(calls());
         },
@@ -161,7 +169,10 @@ export async function startApplication(
       withinMs,
     })),
     async open({ node, nodes }) {
-      const place = { own: node.name, all: nodes.map(({ name }) => name), session: {} };
+      const place = new Place(
+        node.name,
+        nodes.map(({ name }) => name),
+      );
       return Object.fromEntries([
         ...Object.keys(definition.actions).map((name) => [name, (call: Call) => perform(name, place, call)]),
         ...invariants.map((one) => [

@@ -1,7 +1,7 @@
 import type { Key, Operations } from 'knossos-js';
 import { AFTERMATH_NS } from 'knossos-js/authoring';
 import type { Invocation, Observation, OperationGenerator, Property, Turn } from '../../workload.ts';
-import { PATIENCE_NS, RecoveryProbes, RETRY_NS, STREAK } from '../recovery.ts';
+import { mayBeSession, PATIENCE_NS, RecoveryProbes, RETRY_NS, STREAK } from '../recovery.ts';
 
 type Next = Invocation<Operations> | 'wait' | 'done';
 
@@ -35,6 +35,8 @@ export class Traffic implements OperationGenerator<Operations> {
    * action may have prerequisites. For example, an order must be placed before it can be paid for.
    */
   readonly steps = new Map<string, readonly string[]>();
+  /** Maps each process whose latest action was rejected, possibly because of its session, to that action. */
+  readonly rejected = new Map<number, string>();
   /** The actions that have succeeded on each key, in order, and those that may have taken effect on it. */
   readonly #actionsOn = new Map<Key, { readonly succeeded: Set<string>; readonly possible: string[] }>();
   readonly #actions: readonly string[];
@@ -91,8 +93,11 @@ export class Traffic implements OperationGenerator<Operations> {
     return key;
   }
 
-  observe({ type, f, key }: Observation<Operations>): void {
+  observe(event: Observation<Operations>): void {
+    const { type, process, f, key } = event;
     if (key === undefined || !this.#actions.includes(f as string)) return;
+    if (mayBeSession(event)) this.rejected.set(process, f as string);
+    else if (type !== 'invoke') this.rejected.delete(process);
     this.#learnSteps(type, f as string, key);
     if (type !== 'invoke' && this.#recent.push(key) > RECENT) this.#recent.shift();
     if (type !== 'info' || !this.#idempotent.includes(f as string) || this.#retried.has(`${f} ${key}`))
@@ -140,7 +145,12 @@ export const finalOperations = (
   traffic: Traffic,
 ): OperationGenerator<Operations> =>
   new RecoveryProbes(
-    { steps: traffic.steps, newKey: () => traffic.newKey(), concurrency: Infinity },
+    {
+      steps: traffic.steps,
+      newKey: () => traffic.newKey(),
+      concurrency: Infinity,
+      rejected: traffic.rejected,
+    },
     () => new FinalChecks(invariants, traffic.keys),
   );
 

@@ -30,19 +30,19 @@ export class Routes {
   readonly chosen = new Set<string>();
   /** The replicas that could have been chosen. */
   readonly possible = new Set<string>();
+  /** The replica to choose whenever it is among the candidates. */
+  readonly via: string | undefined;
   readonly #random: Random;
-  readonly #via: string | undefined;
 
-  /** @param via the replica to choose whenever it is among the candidates */
   constructor(random: Random, via?: string) {
     this.#random = random;
-    this.#via = via;
+    this.via = via;
   }
 
   /** Returns one of the `names`. Unless a replica was prescribed, it is `usual`, or else a random one. */
   choose(names: readonly string[], usual?: string): string {
     if (names.length === 1) return names[0] as string;
-    const name = names.find((one) => one === this.#via) ?? usual ?? this.#random.pick(names);
+    const name = names.find((one) => one === this.via) ?? usual ?? this.#random.pick(names);
     this.chosen.add(name);
     for (const one of names) this.possible.add(one);
     return name;

@@ -44,7 +44,8 @@ export interface ActionContext extends Services {
   readonly session: Record<string, any>;
   /**
    * The result of each action that had succeeded on this key when the call began, by the name of the action. See
-   * {@link Application.after}.
+   * {@link Application.after}. If an action has succeeded more than once, it is the result of the latest call, so the
+   * copies of an idempotent call must return the same result.
    */
   // oxlint-disable-next-line typescript/no-explicit-any
   readonly earlier: Readonly<Record<string, any>>;

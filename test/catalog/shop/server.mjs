@@ -21,7 +21,7 @@ function database() {
     fsyncSync(journal);
     rows.set(key, row);
   };
-  return (_, verb, key) => {
+  return (_, __, verb, key) => {
     const row = rows.get(key);
     if (verb === 'count') return [200, rows.size];
     if (verb === 'insert' && !row) put(key, { number: rows.size, charges: 1 });
@@ -95,10 +95,15 @@ function api() {
     return [status, behavior === 'answers-null' && isBack(1000) ? null : row];
   }
 
-  return async (method, resource, key) => {
+  return async (method, token, resource, key) => {
     const [, busy] = /^rests-(\d+)$/.exec(behavior) ?? [];
     if (busy && isBack(3000)) return [Number(busy), 'try again later'];
     if (behavior === 'limits-rate' && ++requests % 4 === 0) return [429, 'slow down'];
+    if (resource === 'logins') return [200, `${name}-${isBack() ? 'new' : 'old'}`];
+    if (token !== undefined && behavior === 'sticky-logins' && !token.startsWith(name))
+      return [401, 'who are you?'];
+    if (method === 'POST' && token?.endsWith('old') && behavior === 'old-logins-fail' && isBack())
+      return [403, 'the session is broken'];
     // The first call with a key places an order, and the second one pays for it.
     if (resource === 'rpc' && !seen.has(key)) return (seen.add(key), await ask('insert', key));
     if (resource === 'rpc') return ++requests % 5 === 0 ? [409, 'a conflict'] : await ask('charge', key);
@@ -119,10 +124,10 @@ function api() {
 
 const handle = name === 'db' ? database() : api();
 const [host, port] = address.split(':');
-createServer(async ({ method, url }, response) => {
+createServer(async ({ method, url, headers }, response) => {
   if (url === '/') return void response.end();
   try {
-    const [status, body, location] = await handle(method, ...url.split('/').slice(1));
+    const [status, body, location] = await handle(method, headers.token, ...url.split('/').slice(1));
     response.writeHead(status, location && { location }).end(JSON.stringify(body));
   } catch {
     response.writeHead(503).end('the database cannot be reached');

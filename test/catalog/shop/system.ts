@@ -15,6 +15,11 @@ const send =
 const [order, find] = [send('POST'), send('GET')];
 const rowOf = async (reply: Promise<Response>): Promise<Row> => (await (await reply).json()) as Row;
 
+async function loggedIn(method: string, { key, node, fetch, session }: ActionContext): Promise<Response> {
+  session['token'] ??= await (await fetch(`http://${node}/logins`)).json();
+  return await fetch(`http://${node}/orders/${key}`, { method, headers: { token: session['token'] } });
+}
+
 const charged: Application['invariants'] = {
   'no order is charged twice': {
     forEachKey: true,
@@ -163,6 +168,16 @@ export default defineSystem({
             const { order: placed } = context.earlier;
             if (placed) assert.equal((await rowOf(find(context))).number, placed.number);
           },
+        },
+      },
+    }),
+    application({
+      name: 'logins',
+      actions: { order: (context) => loggedIn('POST', context) },
+      invariants: {
+        'a confirmed order can be found': {
+          forEachKey: true,
+          always: async (context) => !context.acknowledged || (await loggedIn('GET', context)).status === 200,
         },
       },
     }),
