@@ -26,7 +26,7 @@ const BEFORE_MS = 700;
 /** The longest time for which they are changed during a command, in ms. A command may be unable to keep up with them. */
 const DURING_MS = 3000;
 /** The pause between two changes during a maintenance command, in ms. */
-const PAUSE_MS = 100;
+const PAUSE_MS = 300;
 
 export const slicesOf = ({ options }: Pick<Settings, 'options'>): number =>
   Number(options['ballast'] ?? 0) / SLICE;
@@ -87,7 +87,8 @@ export function ignoreUnlessViolation(error: unknown): void {
 }
 
 /**
- * Changes filler rows just before `command` and while it runs, so that it meets both dead rows and concurrent changes.
+ * Changes filler rows just before `command`, and in half of the calls also while it runs, so that it meets dead rows and
+ * concurrent changes.
  *
  * @param changeSlice advances one slice to its next version, through a connection that `command` does not use
  */
@@ -98,10 +99,13 @@ export async function amidChanges<T>(
   command: () => Promise<T>,
 ): Promise<T> {
   if (slices === 0) return await command();
-  let next = seeded(time.now() / 1000).below(slices);
+  const random = seeded(time.now() / 1000);
+  let next = random.below(slices);
   const change = (): Promise<void> => changeSlice(next++ % slices).catch(ignoreUnlessViolation);
   const end = time.now() + BEFORE_MS * 1e6;
   for (let i = 0; i < slices && time.now() < end; i++) await change();
+  // The long transactions of bulk changes keep dead rows from being removed, which would hide some races.
+  if (random.fraction() < 0.5) return await command();
   const running = command();
   const ended = running.then(
     () => true,

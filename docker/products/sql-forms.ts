@@ -98,7 +98,8 @@ type Step = Exclude<Statement, string>;
 
 /** PostgreSQL keeps track of 64 subtransactions in memory, and needs other code for any more. */
 const MANY_SAVEPOINTS = 70;
-const MAX_PAUSE_MS = 100;
+/** The longest pause of a form, in ms. A transaction that writes pauses only briefly, because others wait for its locks. */
+const MAX_PAUSE_MS = { readOnly: 100, writing: 10 };
 
 /** Returns the part of a `WHERE` clause that follows the condition on the key and selects a single row, if any. */
 export const subkeyOf = ({ table, hasSubkey }: Access): string =>
@@ -196,7 +197,8 @@ export class StatementRunner {
     isReadOnly: boolean,
     frame: Frame | null,
   ): FormContext {
-    const pause = () => this.#connection.time.sleep(MAX_PAUSE_MS * this.#random.fraction() ** 3, signal);
+    const longestMs = MAX_PAUSE_MS[isReadOnly ? 'readOnly' : 'writing'];
+    const pause = () => this.#connection.time.sleep(longestMs * this.#random.fraction() ** 3, signal);
     return { form, isAlone, isReadOnly, mayLock: !(isReadOnly && frame), pause };
   }
 

@@ -66,9 +66,14 @@ export const admin: Readonly<Record<string, AdminOperation>> = {
   'create-index': onTables({
     about: 'build an index of some type while clients use the table, compare it with the table, and drop it',
     async run({ query, leaf, table, random, context: { settings }, check }) {
-      // Half of the indexes are B-trees, because `amcheck` can compare them with every row.
-      const possible = possibleIndexes(settings.options, majorVersionOf(settings));
-      const index = random.pick([random.pick(possible), ...possible.slice(0, 1)]);
+      // Most of the indexes are B-trees on the key itself, because `amcheck` can compare them with every row, and because
+      // PostgreSQL takes shortcuts while it builds an index that has no expression.
+      const onKey: KeyIndex = {
+        definition: () => `btree (${table.key})`,
+        finds: (key, given) => `${key} = ${given}`,
+      };
+      const other = random.pick(possibleIndexes(settings.options, majorVersionOf(settings)));
+      const index = random.fraction() < 0.4 ? other : (['by a new B-tree', onKey] as const);
       await query('DROP INDEX CONCURRENTLY IF EXISTS added');
       await query(
         `CREATE INDEX CONCURRENTLY added ON ${leaf} USING ${index[1].definition(`${table.key}::text`)}`,
