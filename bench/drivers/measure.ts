@@ -130,6 +130,9 @@ service](../../bench/drivers/README.md) that stores an order of three parts thro
 
 ${[head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`).join('\n')}
 
+The transactions of \`sequelize-hook\` and \`mongoose\` also conflict with each other, so they can be violated in any column.
+Each swarm tested between one and four cases in one service, with the default settings.
+
 The cases with \`query_timeout\` set it to 5 s. The versions of the libraries are in
 [package.json](../../bench/drivers/package.json), and the runs are listed in [drivers.jsonl](drivers.jsonl).
 `;

@@ -62,14 +62,18 @@ export function scheduleForApplication(
       ...fault,
       timing,
       // One long fault of each kind is enough before the remaining kinds have had a turn.
-      stage: turn > 0 && fault.minDurationMs !== undefined ? 'last' : stage,
+      stage: turn > 0 && fault.minDurationMs !== undefined ? 'fourth' : stage,
     }));
   });
+  // The faults for applications have their own random numbers, so that they do not change how a round begins.
+  const added = random.fork('for applications');
   const quietMs = Math.round(Math.min(QUIET_MS, ms * 0.15));
   const schedule: ScheduledFault[] = [];
   for (let atMs = quietMs; ;) {
     const before = schedule.length;
-    const round = STAGES.flatMap((stage) => random.shuffle(turns.filter((one) => one.stage === stage)));
+    const round = STAGES.flatMap((stage, i) =>
+      (i % 2 === 0 ? random : added).shuffle(turns.filter((one) => one.stage === stage)),
+    );
     for (const { name: fault, variant = '', timing, minDurationMs } of round) {
       const leftMs = ms - quietMs - atMs;
       if (leftMs < timing.least && schedule.length > 0) {
@@ -86,7 +90,7 @@ export function scheduleForApplication(
   }
 }
 
-const STAGES = ['first', 'second', 'last'] as const;
+const STAGES = ['first', 'second', 'third', 'fourth'] as const;
 
 function shareOf(
   { variants, onlyKills, killsNodes, disablesNodes, forApplications, minDurationMs: least }: PossibleFault,
@@ -99,6 +103,6 @@ function shareOf(
   // A fault with `link` among its default variants is injected early in each round of faults, and on every link.
   if (variants.includes('link'))
     return { stage: 'first', perRound: LINKS_PER_NODE * nodes, timing: OF_LOST_REPLIES };
-  if (killsNodes) return { stage: 'last', perRound: nodes / 3, timing: OF_KILLS };
-  return { stage: 'last', perRound: disablesNodes ? nodes / 3 : 1, timing: OF_OTHERS };
+  if (killsNodes) return { stage: 'third', perRound: nodes / 3, timing: OF_KILLS };
+  return { stage: 'third', perRound: disablesNodes ? nodes / 3 : 1, timing: OF_OTHERS };
 }
