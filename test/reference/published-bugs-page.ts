@@ -25,7 +25,7 @@ ${sought.map(rowOf).join('\n')}
 
 A run counts as finding a bug only if it reports an anomaly that identifies the bug. The time is the median over the runs that found the bug, and covers the whole
 command, from starting the cluster to checking the history. It was measured on two CPU cores that other tests were also using. A seed determines
-the settings and the faults of a run, but not the timing of real nodes, so your results will vary. The swarm was tuned on these bugs. The table omits most runs
+the settings and the faults of a run, but not the timing of real nodes, so your results will vary. The swarm was tuned on these bugs, and they were measured before most operations had several forms. The table omits most runs
 from before that tuning, although some of its misses date from then. The column *fixed version* says *none* if we know of no version that can be installed and passes the command.
 
 ## The blind trial
