@@ -41,11 +41,13 @@ const count = async ({ exec }: ActionContext, query: string): Promise<number> =>
   Number(await exec('db', ['psql', '-Atc', `SELECT count(*) FROM ${query}`]));
 
 const tracker = application({
-  async setup({ exec, fetch }) {
+  async setup({ exec, fetch, random }) {
     const user =
       '--username ada --password not-a-secret --email ada@example.com --must-change-password=false';
-    await exec('one', `gitea admin user create ${user}`.split(' '));
-    token = await exec('one', 'gitea admin user generate-access-token --username ada --raw'.split(' '));
+    // The user already exists if `labrys try` has run before.
+    await exec('one', `gitea admin user create ${user}`.split(' ')).catch(() => {});
+    const options = `--username ada --raw --token-name t${random.below(1e9)}`;
+    token = await exec('one', `gitea admin user generate-access-token ${options}`.split(' '));
     const first = { fetch, node: 'one' };
     await api(first, 'POST user/repos', { name: 'tracker' });
     labels = [];

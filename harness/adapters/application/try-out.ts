@@ -86,7 +86,7 @@ const chainOf = (error: unknown, depth = 3): readonly Error[] =>
   error instanceof Error && depth > 0 ? [error, ...chainOf(error.cause, depth - 1)] : [];
 
 /** Matches the files of Labrys, in a clone or in the package, and those of any other package. */
-const NOT_OF_USER = /\/node_modules\/|\/harness\/adapters\/application\/[\w-]+\.ts:/;
+const NOT_OF_USER = /\/node_modules\/|\/harness\/(adapters\/application|provision)\/[\w-]+\.ts:/;
 
 /** Returns the innermost place in an error's stack trace that is in the user's own code. */
 function placeOf({ stack = '' }: Error): string | undefined {
