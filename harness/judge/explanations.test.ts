@@ -89,6 +89,11 @@ test.each<readonly [string, Given, string]>([
     { operations: error(20), requires: { expectedErrors: [{ source: 'OOPS', flags: 'gi' }] } },
     '0 0',
   ],
+  [
+    'a short block after a kill',
+    { operations: error(20, 'could not read block 3: read only 0 of 8192 bytes'), faults: [KILL] },
+    '1 0',
+  ],
   ['damage after a power failure', { operations: error(20, 'bad checksum'), faults: [POWER_FAILURE] }, '1 0'],
   [
     'damage long after a file was damaged',

@@ -25,7 +25,7 @@ export const kindOfError = (message: string): string =>
  * explain these.
  */
 const DAMAGE =
-  /corrupt|\bXX00[12]\b|missing chunk|invalid page|image is malformed|\b(checksum|crc\d*)\b.*\b(mismatch|fail|error|invalid|wrong|does not match)|\b(bad|invalid|wrong|incorrect) (checksum|crc)|\btorn (page|write|record|row)|\bdamaged\b|\bdata loss\b/i;
+  /corrupt|\bXX00[12]\b|missing chunk|invalid page|image is malformed|is not a database|\bread only \d+ of \d+ bytes|\b(checksum|crc\d*)\b.*\b(mismatch|fail|error|invalid|wrong|does not match)|\b(bad|invalid|wrong|incorrect) (checksum|crc)|\btorn (page|write|record|row)|\bdamaged\b|\bdata loss\b/i;
 
 /** Returns whether an error message speaks of damaged data, such as a wrong checksum. */
 export const soundsLikeDamage = (message: string): boolean => DAMAGE.test(message.slice(0, MAX_SEARCHED));

@@ -204,6 +204,13 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about: 'A login is valid only at the API server that issued it.',
     verdict: 'pass',
   },
+  {
+    behavior: 'plain',
+    workload: 'hedged',
+    about:
+      'An action sends a `Request` object, and an invariant sends each read twice and aborts the slower copy.',
+    verdict: 'pass',
+  },
   rests(409),
   rests(429),
   rests(503),
@@ -260,6 +267,8 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
 const ORDER = `curl -fsS --max-time 5 -X POST "http://$LABRYS_ADDRESS/orders/$LABRYS_KEY"`;
 const FIRST = `"http://$LABRYS_ADDRESS/orders/$(head -n 1 "$LABRYS_STATE/confirmed")"`;
 
+const IN_NODE = `node -e 'fetch(process.argv[1]).then((reply) => assert.strictEqual(reply.status, 200))' ${FIRST}`;
+
 /** The scripts of a test, unless its row replaces them. */
 export const SCRIPTS: Readonly<Record<string, string>> = {
   parallel_driver_order: `${ORDER} || exit\necho "$LABRYS_KEY" >> "$LABRYS_STATE/confirmed"`,
@@ -315,6 +324,19 @@ done`,
     },
     verdict: 'violation',
     says: /expected status 409, got 200/,
+  },
+  {
+    behavior: 'hides-old-orders',
+    about: 'Only the newest ten orders can be found, and a check in JavaScript fails an assertion.',
+    scripts: { finally_found: IN_NODE },
+    verdict: 'violation',
+    says: /finally_found/,
+  },
+  {
+    behavior: 'limits-first-read',
+    about: 'The first read gets 429, which fails the same assertion.',
+    scripts: { finally_found: IN_NODE },
+    verdict: 'pass',
   },
   {
     behavior: 'limits-deletions',

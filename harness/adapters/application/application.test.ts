@@ -100,6 +100,21 @@ test('a check that comes to no result is not a violation', async () => {
   await expect(evaluate((() => 0) as unknown as Check)).rejects.toThrow('it returned 0');
 });
 
+test('no fault excuses an invariant that throws its own error about the data that it has received', async () => {
+  const throwing = (cause?: unknown) => () => Promise.reject(new Error('the order is missing', { cause }));
+  const failed = new assert.AssertionError({ actual: 1, expected: 2 });
+  await expect(evaluate(throwing(), 'GET a 404')).rejects.toHaveProperty('name', 'Inexcusable');
+  await expect(evaluate(throwing(failed), 'GET a 200')).rejects.toHaveProperty('name', 'Inexcusable');
+  // The body of a successful response may report an outage, as in GraphQL.
+  await expect(evaluate(throwing(), 'POST a 200')).rejects.toHaveProperty('name', 'Error');
+  await expect(evaluate(throwing(), 'GET a 0', 'GET b 404')).rejects.toThrow('refused');
+});
+
+test('an invariant may expect a lock, but is not violated by one', async () => {
+  expect(await evaluate(() => true, 'POST search 423')).toBe(true);
+  await expect(evaluate(() => false, 'POST search 423')).rejects.toHaveProperty('name', 'NotApplied');
+});
+
 test('an invariant sees all calls so far, and only the outcomes that were known when it began', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(5)), fc.nat(), (steps, position) => {

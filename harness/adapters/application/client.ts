@@ -231,6 +231,17 @@ const isRoutine = (status: number): boolean => ROUTINE_STATUSES.includes(status)
 const isGarbage = (error: unknown, { lastStatus, mayBeCutOff, failure }: Exchanges): boolean =>
   error instanceof SyntaxError && lastStatus !== undefined && !mayBeCutOff && failure === undefined;
 
+/**
+ * Returns whether an invariant whose requests were all answered has thrown an error of its own about missing or wrong
+ * data. Only an assertion is a violation, but no fault excuses such an error.
+ */
+const hasSeenWrongData = (error: unknown, { lastStatus }: Exchanges): error is Error =>
+  error instanceof Error &&
+  !isNotApplied(error) &&
+  !isMistake(error) &&
+  lastStatus !== undefined &&
+  (lastStatus === 404 || lastStatus === 410 || isFailedAssertion(error.cause));
+
 const unparsable = (cause: unknown, { lastAnswers }: Exchanges): Error =>
   new Inexcusable(`it could not parse the response when ${lastAnswers.at(-1)}`, { cause });
 
@@ -339,6 +350,10 @@ export async function evaluation(
     // A fault may cut off a body, but it does not excuse a check that parses a page such as "not found" as its data.
     else if (error instanceof SyntaxError && isRefusal(exchanges.lastStatus ?? 0))
       throw new Inexcusable(`it ignored the status when ${exchanges.lastAnswers.at(-1)}`, { cause: error });
+    else if (hasSeenWrongData(error, exchanges))
+      throw new Inexcusable(`it threw “${quote(error.message)}” when ${exchanges.lastAnswers.at(-1)}`, {
+        cause: error,
+      });
     else throw isGarbage(error, exchanges) ? unparsable(error, exchanges) : error;
   }
   // A request failed, even if the user's check caught the error. The check did not receive the data that it requested, so
@@ -347,6 +362,8 @@ export async function evaluation(
   if (failure instanceof StatusError && isRoutine(failure.status)) throw new NotApplied(failure.message);
   if (failure !== undefined) throw failure as Error;
   if (problem === '') return true;
+  // A lock is temporary, so it is no answer to a search that is sent as a `POST` either.
+  if (exchanges.lastStatus === 423) throw new NotApplied(exchanges.lastAnswers.at(-1) as string);
   const violated = [problem, ...exchanges.lastAnswers].join('; ');
   if (exchanges.hasRetried) throw afterRetry(violated);
   return { violated };

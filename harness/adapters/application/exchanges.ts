@@ -104,6 +104,11 @@ export class Exchanges {
     this.mayHaveWritten ||= !isRefusal(status) || status === 408 || status >= 499;
   }
 
+  /** Returns whether an identical request has been accepted. */
+  hasAccepted(request: Request): boolean {
+    return this.#accepted.has(identityOf(request));
+  }
+
   /** Records that a request ended with an error that the function had to handle. */
   failed(request: Request, error: unknown): void {
     this.#unanswered.set(identityOf(request), { error, isWrite: !isRead(request) });

@@ -125,7 +125,9 @@ export function servicesFor(
       // Read the body here, so that a connection that breaks halfway through it counts as a failed request.
       body = await response.arrayBuffer();
     } catch (error) {
-      exchanges.failed(request, error);
+      // A function may send a read twice, and abort the slower copy.
+      if (!(init.signal?.aborted && isRead(request) && exchanges.hasAccepted(request)))
+        exchanges.failed(request, error);
       throw error;
     } finally {
       exchanges.pendingWrites.delete(request);
@@ -145,6 +147,16 @@ export function servicesFor(
     exchanges.mayHaveWritten ||= mayBeDone;
     return new Response(WITHOUT_BODY.has(status) ? null : body, { status, statusText, headers });
   };
+  const sendRequest = async (request: Request): Promise<Response> => {
+    const { url, method, headers, redirect, body } = request;
+    return await send(url, {
+      method,
+      headers,
+      redirect,
+      signal: request.signal,
+      body: body && (await request.arrayBuffer()),
+    });
+  };
   const exec: Services['exec'] = async (name, command) => {
     exchanges.mayHaveWritten = true;
     try {
@@ -159,7 +171,8 @@ export function servicesFor(
     }
   };
   return {
-    fetch: (url, init) => unobserved(() => send(url, init)),
+    fetch: (url, init) =>
+      unobserved(() => (url instanceof Request ? sendRequest(new Request(url, init)) : send(url, init))),
     exec,
     address(name, port) {
       // Labrys cannot see what the user's own driver does with the address.

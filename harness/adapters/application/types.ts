@@ -11,7 +11,7 @@ export interface Services {
    * `http://payments:9000/charges`. It throws an error if the status is 500 or higher, because such a response does not
    * show whether the request took effect.
    */
-  readonly fetch: (url: string | URL, init?: RequestInit) => Promise<Response>;
+  readonly fetch: (url: string | URL | Request, init?: RequestInit) => Promise<Response>;
   /**
    * Returns the `host:port` of a service, for use with your own driver. `port` is either the port number inside the
    * container or a name from the system's `ports`, and defaults to the service's first port. If the service has

@@ -83,7 +83,7 @@ const BROKEN = new RegExp(
   [
     /^\S+: (line )?\d+: .*(: (command )?not found|unbound variable|parameter not set|[Ss]yntax error|[Bb]ad substitution)/,
     /^\S+: (line )?\d+: .*(unexpected (EOF|operator)|Permission denied|Illegal (number|option)|(operator|expression) expected)/,
-    /^(\w*Error \[\w+\]|SyntaxError|IndentationError|TabError|NameError|ImportError|ModuleNotFoundError|ReferenceError): /,
+    /^(\w*Error \[(?!ERR_ASSERTION)\w+\]|SyntaxError|IndentationError|TabError|NameError|ImportError|ModuleNotFoundError|ReferenceError): /,
     /^Error: (Cannot find module|Could not find or load main class)|^Can't locate .* in @INC|^syntax error at /,
     /exec format error|^(OCI runtime )?exec\b.*(failed|no such file or directory)|error while loading shared libraries/,
   ]
@@ -98,7 +98,7 @@ const UNREACHABLE = new RegExp(
     /could not resolve host|failed to connect|no route to host|closed (the )?connection|socket hang up|other side closed/,
     /\bcurl: \((6|7|18|28|52|55|56)\)|read timed out/,
     new RegExp(
-      `(returned error:|HTTP Error|HTTP/[\\d.]+|\\bstatus( code)?:?) (5\\d\\d|408|${ROUTINE_STATUS})\\b`,
+      `(returned error:|HTTP Error|HTTP/[\\d.]+|\\bstatus( code)?:?|^ +actual:) (5\\d\\d|408|${ROUTINE_STATUS})\\b`,
     ),
     /\b5\d\d Server Error|service unavailable|bad gateway|gateway time-?out|too many requests/,
   ]
@@ -120,7 +120,7 @@ const FAILED_REQUEST = new RegExp(
 
 /** Matches the messages of a program that received a status that is normal for a healthy system. */
 const ROUTINE = new RegExp(
-  `(returned error:|HTTP Error|HTTP/[\\d.]+|\\b(status( code)?:?|ERROR|got|returned|answered|HTTP|code)) (${ROUTINE_STATUS})\\b|too many requests`,
+  `(returned error:|HTTP Error|HTTP/[\\d.]+|^ +actual:|\\b(status( code)?:?|ERROR|got|returned|answered|HTTP|code)) (${ROUTINE_STATUS})\\b|too many requests`,
   'i',
 );
 

@@ -86,6 +86,7 @@ function api() {
     if (behavior === 'reads-stay-flaky' && isBack() && ++requests % 3 === 0)
       return [500, 'a stale connection'];
     if (behavior === 'reads-hang' && isBack() && ++requests % 10 === 0) await new Promise(() => {});
+    if (behavior === 'limits-first-read' && ++requests === 1) return [429, 'slow down'];
     if (behavior === 'garbles' && isBack(1000)) return [200];
     const idleMs = performance.now() - lastWrite;
     if (behavior === 'hides-old-orders' && row.newer > 10) return [404, 'no such order'];

@@ -181,6 +181,25 @@ export default defineSystem({
         },
       },
     }),
+    application({
+      name: 'hedged',
+      actions: {
+        order: ({ key, node, fetch }) =>
+          fetch(new Request(`http://${node}/orders/${key}`, { method: 'POST', body: key })),
+      },
+      invariants: {
+        'a confirmed order can be found': {
+          forEachKey: true,
+          async always({ key, node, fetch, acknowledged }) {
+            const slower = new AbortController();
+            const copies = [1, 2].map(() => fetch(`http://${node}/orders/${key}`, { signal: slower.signal }));
+            const { ok } = await Promise.any(copies).finally(() => slower.abort());
+            await Promise.allSettled(copies);
+            return ok || !acknowledged;
+          },
+        },
+      },
+    }),
     // The name of a workload has no meaning, even if it is the one that tests with scripts have.
     application({ name: 'commands', actions: { order }, invariants: charged }),
   ],
