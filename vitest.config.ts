@@ -30,10 +30,7 @@ const waiting = {
  * These tests need only CPU time, but take seconds because they perform whole simulated runs or try many random cases.
  */
 const slow = ['**/*.slow.test.ts'];
-/**
- * The slow tests of the catalog of mistakes, the protocols and the scenarios. They run in virtual time, so their results
- * do not depend on the speed of the machine, and they can use the CPU time that the tests on real nodes leave over.
- */
+/** The slow tests of the catalog of mistakes, the protocols and the scenarios, which Node can load itself. */
 const simulated = ['{test/catalog,docker/protocols,docker/products/local-first,nemesis}/**/*.slow.test.ts'];
 const never = ['**/node_modules/**', '**/dist/**', 'results/**'];
 

@@ -6,14 +6,13 @@
  *     npm test -- all exhaustive    all parts, including the long tests that have the tag `exhaustive`
  *     npm test -- unit docker       some parts
  *
- * The parts run one after another, so that CPU-intensive tests do not make real nodes miss their deadlines. Only parts
- * that have no deadlines of their own run in the background, at a low priority. Nothing is retried, so a test that
- * fails once fails the whole run. The summary at the end shows what was skipped, how long each part and the slowest
- * files took, what failed, and how many tests passed.
+ * The parts run one after another, so that CPU-intensive tests do not make real nodes miss their deadlines. Nothing is
+ * retried, so a test that fails once fails the whole run. The summary at the end shows what was skipped, how long each
+ * part and the slowest files took, what failed, and how many tests passed.
  */
 import { spawn, spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempDisposableSync, readdirSync } from 'node:fs';
-import { availableParallelism, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { outcomeOf, type Outcome } from './outcome.ts';
@@ -27,13 +26,6 @@ interface Part {
    * counted.
    */
   readonly kind: 'vitest' | 'check' | 'preparation';
-}
-
-/** Two series of parts that run at the same time. The next stage begins when both have ended. */
-interface Stage {
-  readonly foreground: readonly Part[];
-  /** These parts run at a low priority, in the CPU time that the others leave over while they wait for real nodes. */
-  readonly background: readonly Part[];
 }
 
 interface Finished extends Outcome {
@@ -73,7 +65,12 @@ const project = (name: string, through: readonly string[] = [], ...more: readonl
   kind: 'vitest',
 });
 
-const waiting: readonly Part[] = [
+const parts: readonly Part[] = [
+  ...['types', 'lint', 'format', 'unused'].map(check),
+  project('unit'),
+  project('smoke'),
+  project('slow'),
+  project('simulated'),
   project('browser'),
   project('local', inNamespaces),
   project('alone', inNamespaces),
@@ -87,16 +84,6 @@ const waiting: readonly Part[] = [
   project('kubernetes', [join(root, 'test/with-cluster.sh')], ...(isAll ? ['nemesis/'] : [])),
 ];
 
-const stages: readonly Stage[] = [
-  { foreground: [project('smoke')], background: ['types', 'lint', 'format', 'unused'].map(check) },
-  { foreground: [project('unit'), project('slow')], background: [] },
-  {
-    foreground: waiting,
-    background: [project('simulated', [], `--maxWorkers=${Math.ceil(availableParallelism() / 2)}`)],
-  },
-];
-
-const parts = stages.flatMap(({ foreground, background }) => [...background, ...foreground]);
 const names = parts.filter(({ kind }) => kind !== 'preparation').map(({ name }) => name);
 const unknown = asked.filter((name) => !['all', 'check', ...names].includes(name));
 if (unknown.length > 0) {
@@ -111,23 +98,14 @@ function isAsked({ name, kind }: Part): boolean {
   return kind === 'check' && asked.includes('check');
 }
 
-// On an interrupt, stop the running parts of the test suite before exiting, so that their temporary directories can be
+// On an interrupt, stop the running part of the test suite before exiting, so that its temporary directory can be
 // removed.
 const interrupted = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => interrupted.abort());
 
 const finished: Finished[] = [];
-for (const { foreground, background } of stages)
-  await Promise.all([runInTurn(foreground), runInTurn(background.map(atLowPriority))]);
+for (const part of parts.filter(isAsked)) if (!interrupted.signal.aborted) finished.push(await run(part));
 report();
-
-async function runInTurn(series: readonly Part[]): Promise<void> {
-  for (const part of series.filter(isAsked)) if (!interrupted.signal.aborted) finished.push(await run(part));
-}
-
-function atLowPriority(part: Part): Part {
-  return { ...part, argv: ['nice', '-n', '10', ...part.argv] };
-}
 
 /**
  * Runs one part of the test suite with its own temporary directory. The part fails if Labrys or a test leaves files

@@ -11,7 +11,8 @@ import { runRealSwarm } from './real-swarm.ts';
 async function swarmOf(system: string, tests: readonly TestOptions[]) {
   using results = mkdtempDisposableSync(join(tmpdir(), 'labrys-real-swarm-'));
   const lines: string[] = [];
-  const common = { rate: 40, evidence: 'basic', results: results.path } as const;
+  // In a short test, every compare-and-set may fail by chance, which would prevent a pass.
+  const common = { rate: 40, with: { cas: 0 }, evidence: 'basic', results: results.path } as const;
   const run = await runRealSwarm(
     { system, options: {} },
     tests.map((options, i) => ({ ...common, seed: i + 1, ...options })),

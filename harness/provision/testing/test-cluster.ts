@@ -133,7 +133,24 @@ export function testCluster(
     await self.heal();
     await Promise.all(cluster.nodes.map((node) => node.resume()));
     await Promise.all(cluster.nodes.map((node) => node.start()));
-    await Promise.all(cluster.nodes.map(self.waitUntilReady));
+    await Promise.all(cluster.nodes.map(untilStarted));
+  };
+  /** Waits until a node is ready. Some servers exit if their peers start late, so a node may be started three times. */
+  const untilStarted = async (node: Node): Promise<void> => {
+    let [starts, problem] = [1, ''];
+    const isReady = async (): Promise<boolean> => {
+      try {
+        await system.ready(node, context());
+        return true;
+      } catch (error) {
+        problem = String(error);
+        if ((await node.state()) === 'dead' && starts++ < 3) await node.start();
+        return false;
+      }
+    };
+    await until(isReady, system.readySeconds).catch(async (cause: unknown) => {
+      throw new Error(`${node.name} is ${await node.state()}, and not ready: ${problem}`, { cause });
+    });
   };
 
   beforeAll(async () => {
