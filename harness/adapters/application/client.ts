@@ -237,10 +237,10 @@ const isGarbage = (error: unknown, { lastStatus, mayBeCutOff, failure }: Exchang
  */
 const hasSeenWrongData = (error: unknown, { lastStatus }: Exchanges): error is Error =>
   error instanceof Error &&
-  !isNotApplied(error) &&
-  !isMistake(error) &&
   lastStatus !== undefined &&
-  (lastStatus === 404 || lastStatus === 410 || isFailedAssertion(error.cause));
+  (lastStatus === 404 || lastStatus === 410 || isFailedAssertion(error.cause)) &&
+  !isNotApplied(error) &&
+  !isMistake(error);
 
 const unparsable = (cause: unknown, { lastAnswers }: Exchanges): Error =>
   new Inexcusable(`it could not parse the response when ${lastAnswers.at(-1)}`, { cause });
