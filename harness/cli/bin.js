@@ -13,6 +13,14 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const [major, minor] = process.versions.node.split('.').map(Number);
 
+// If even Node's own start was slow, it will be long before the thread in loading.ts can print its first line.
+if (
+  performance.now() > 1000 &&
+  /^(test|demo|errors)$/.test(process.argv[2] ?? '') &&
+  !process.argv.includes('--quiet')
+)
+  console.error(`waiting for Labrys to load (${Math.round(performance.now() / 1000)} s so far)`);
+
 // Bun and Deno report a version of Node too, but they lack its module hooks, on which Labrys depends.
 const otherRuntime = ['Bun', 'Deno'].find((name) => name in globalThis);
 
