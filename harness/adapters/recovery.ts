@@ -31,7 +31,7 @@ const MAX_REFUSALS = 5;
 const ABSENT_NS = 2e9;
 
 /** Returns whether a call was rejected in an abnormal way that leaves its client and the client's session in use. */
-export const mayBeSession = ({ type, isUnsent, isRefused }: Observation<Operations>): boolean =>
+export const isAbnormalRejection = ({ type, isUnsent, isRefused }: Observation<Operations>): boolean =>
   type === 'fail' && !isUnsent && !isRefused;
 
 /** The output of a successful {@link Probe}. */
@@ -50,7 +50,7 @@ export interface RecoveryOptions {
   /** The maximum number of calls that are in progress at the same time. */
   readonly concurrency: number;
   /**
-   * If clients keep sessions, this maps each process whose last call was {@link mayBeSession | rejected} to the action
+   * If clients keep sessions, this maps each process whose last call was {@link isAbnormalRejection | rejected} to the action
    * of that call. The action must work again for that very client.
    */
   readonly rejected?: ReadonlyMap<number, string>;
@@ -82,7 +82,7 @@ export class RecoveryProbes implements OperationGenerator<Operations> {
   readonly #waiting: Attempts[];
   /** The attempts that have a call in progress, by the process that makes the call. */
   readonly #running = new Map<number, Attempts>();
-  /** The processes that have got a probe of their own. */
+  /** The processes that have been given a probe of their own. */
   readonly #probed = new Set<number>();
   #next: OperationGenerator<Operations> | undefined;
   #began: number | undefined;
@@ -147,7 +147,7 @@ export class RecoveryProbes implements OperationGenerator<Operations> {
   /** A normal refusal does not end a streak, because a healthy system may refuse some requests, or limit their rate. */
   #failed(attempts: Attempts, event: Observation<Operations>): void {
     const { type, process, isUnsent, isRefused } = event;
-    if (this.#options.rejected && mayBeSession(event)) this.#probe(process, attempts.probe);
+    if (this.#options.rejected && isAbnormalRejection(event)) this.#probe(process, attempts.probe);
     const keepsKey = type === 'fail' && !isUnsent && attempts.step > 0 && attempts.refusals++ < MAX_REFUSALS;
     const endsStreak = !keepsKey && !isRefused && attempts.streak > 0;
     this.#waiting.push({

@@ -13,7 +13,7 @@ import { fileURLToPath } from 'node:url';
 const root = fileURLToPath(new URL('../..', import.meta.url));
 const [major, minor] = process.versions.node.split('.').map(Number);
 
-// If even Node's own start was slow, it will be long before the thread in loading.ts can print its first line.
+// If Node itself started slowly, the thread in loading.ts will also start late, so print the first line here.
 if (
   performance.now() > 1000 &&
   /^(test|demo|errors)$/.test(process.argv[2] ?? '') &&

@@ -362,7 +362,7 @@ export async function evaluation(
   if (failure instanceof StatusError && isRoutine(failure.status)) throw new NotApplied(failure.message);
   if (failure !== undefined) throw failure as Error;
   if (problem === '') return true;
-  // A lock is temporary, so it is no answer to a search that is sent as a `POST` either.
+  // A lock is temporary, so 423 is inconclusive even if the request was a search that is sent as a `POST`.
   if (exchanges.lastStatus === 423) throw new NotApplied(exchanges.lastAnswers.at(-1) as string);
   const violated = [problem, ...exchanges.lastAnswers].join('; ');
   if (exchanges.hasRetried) throw afterRetry(violated);

@@ -1,7 +1,7 @@
 import type { Key, Operations } from 'knossos-js';
 import { AFTERMATH_NS } from 'knossos-js/authoring';
 import type { Invocation, Observation, OperationGenerator, Property, Turn } from '../../workload.ts';
-import { mayBeSession, PATIENCE_NS, RecoveryProbes, RETRY_NS, STREAK } from '../recovery.ts';
+import { isAbnormalRejection, PATIENCE_NS, RecoveryProbes, RETRY_NS, STREAK } from '../recovery.ts';
 
 type Next = Invocation<Operations> | 'wait' | 'done';
 
@@ -96,7 +96,7 @@ export class Traffic implements OperationGenerator<Operations> {
   observe(event: Observation<Operations>): void {
     const { type, process, f, key } = event;
     if (key === undefined || !this.#actions.includes(f as string)) return;
-    if (mayBeSession(event)) this.rejected.set(process, f as string);
+    if (isAbnormalRejection(event)) this.rejected.set(process, f as string);
     else if (type !== 'invoke') this.rejected.delete(process);
     this.#learnSteps(type, f as string, key);
     if (type !== 'invoke' && this.#recent.push(key) > RECENT) this.#recent.shift();
