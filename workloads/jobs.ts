@@ -1,4 +1,5 @@
 import type { Key } from 'knossos-js';
+import { AFTERMATH_NS } from 'knossos-js/authoring';
 import type { Random } from '../harness/random.ts';
 import type {
   CallbackAnswer,
@@ -226,6 +227,8 @@ class Producer implements OperationGenerator<JobsOps> {
   readonly workers = new Map<string, boolean>();
   /** The highest number of a probe that has succeeded. */
   lastFinishedProbe = -1;
+  /** The id of the probe whose attempts take as long as the option `work` allows. */
+  longProbe: Key | undefined;
   /** The time of the first operation, in ms. */
   began: number | undefined;
   readonly #options: JobsOptions;
@@ -321,7 +324,7 @@ class Producer implements OperationGenerator<JobsOps> {
 
   /**
    * Decides how long an attempt to run a job takes, and whether it fails. Jobs that were added in the final phase
-   * (probes) finish immediately. A job in a group is made to fail only if the queue guarantees that the group's later
+   * (probes) finish immediately, except for the {@link longProbe}. A job in a group is made to fail only if the queue guarantees that the group's later
    * jobs will wait for it.
    */
   answer(key: Key, random: Random): CallbackAnswer | undefined {
@@ -332,7 +335,7 @@ class Producer implements OperationGenerator<JobsOps> {
     const fails = mayFail && random.fraction() < fail;
     const isLong = job.group === undefined && random.fraction() < LONG_ATTEMPTS;
     const longestMs = isLong ? work : Math.min(work, SHORT_ATTEMPT_MS);
-    const ms = job.isProbe ? 0 : random.fraction() * longestMs;
+    const ms = key === this.longProbe ? work : job.isProbe ? 0 : random.fraction() * longestMs;
     return { input: job.attempts, ms, output: fails ? 'failed' : 'done', fails };
   }
 
@@ -387,7 +390,11 @@ const SEARCH_INTERVAL_MS = 50;
  * passed is allowed a second period of the same length.
  */
 const longestDrainMs = (options: JobsOptions): number =>
-  2 * options.within + options.delay + 4 * PROBE_INTERVAL_MS + shortestTestMs(options);
+  2 * options.within +
+  options.delay +
+  4 * PROBE_INTERVAL_MS +
+  shortestTestMs(options) +
+  renewalCheckMs(options);
 
 /** A lease of more than this many milliseconds is too long to wait for. */
 const LONGEST_AWAITED_LEASE_MS = 120_000;
@@ -398,6 +405,13 @@ const LONGEST_AWAITED_LEASE_MS = 120_000;
  */
 const shortestTestMs = ({ lease, repeats }: JobsOptions): number =>
   repeats === 'any' || lease > LONGEST_AWAITED_LEASE_MS ? 0 : lease + Math.min(lease, 5000);
+
+/**
+ * If attempts outlast the lease, the workers must renew their leases. Returns how long the final phase takes to see that
+ * they still do: it waits until no fault explains a repeated job, and then adds a long one. Otherwise returns 0.
+ */
+const renewalCheckMs = ({ lease, work, repeats }: JobsOptions): number =>
+  repeats === 'any' || work <= lease ? 0 : AFTERMATH_NS / 1e6 + work + 2 * PROBE_INTERVAL_MS;
 
 /**
  * Generates the final phase, which waits until all jobs have succeeded, and long enough to notice if a canceled job
@@ -435,6 +449,7 @@ class Drain implements OperationGenerator<JobsOps> {
     const { finished, unfinished, workers, lastFinishedProbe } = this.#producer;
     if (finished > this.#progress.finished) this.#progress = { finished, at: now };
     const { within, delay, backoff } = this.#options;
+    const renewalMs = renewalCheckMs(this.#options);
     const overtaken = unfinished.values().find((job) => job.isProbe && numberOf(job) < lastFinishedProbe);
     const isWaiting =
       overtaken !== undefined ||
@@ -445,7 +460,11 @@ class Drain implements OperationGenerator<JobsOps> {
           this.#progress.at + within / 2,
         )
       : began + Math.min(within, Math.max(delay, backoff)) + PROBE_INTERVAL_MS;
-    const end = Math.max(needed, (this.#producer.began ?? began) + shortestTestMs(this.#options));
+    const end = Math.max(
+      needed,
+      began + renewalMs,
+      (this.#producer.began ?? began) + shortestTestMs(this.#options),
+    );
     const isDrained = this.#availableUntil > end;
     const isSearching =
       isDrained && now < (this.#drainedAt ??= now) + within && workers.values().some((ran) => !ran);
@@ -455,6 +474,7 @@ class Drain implements OperationGenerator<JobsOps> {
     this.#lastProbe = now;
     const probe = this.#producer.add([{}], true);
     this.#probes.set(probe.key, now);
+    if (renewalMs > 0 && now > began + AFTERMATH_NS / 1e6) this.#producer.longProbe ??= probe.key;
     return probe;
   }
 

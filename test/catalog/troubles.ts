@@ -17,6 +17,7 @@ const RESTARTS = { ...CALM, nemesis: 'kill:all', nemesisInterval: '3s', quorum: 
 const QUEUE = { ...RESTARTS, workload: 'queue', with: { promise: 'total', enqueue: 0.3 } } as const;
 const { lease, backoff, within } = QUEUE_PROMISES;
 const JOBS = { ...RESTARTS, workload: 'jobs', rate: 20, with: { lease, backoff, within } } as const;
+const LONG_JOBS = { ...JOBS, with: { lease, backoff, within: 8000, work: 2 * lease } } as const;
 const LATE_FAULT = { time: '12s', nemesisInterval: '6s' } as const;
 const SWARM = { ...CALM, nemesis: 'swarm', time: '90s', rate: 30 } as const;
 const UNEXPLAINED = /no fault explains/;
@@ -147,6 +148,13 @@ export const TROUBLES: readonly Trouble[] = [
     says: /never ran/,
   },
   passes('none', JOBS, 'A correct job queue is restarted, and repeats the jobs that were running.'),
+  doubts(
+    'renewal-dies',
+    LONG_JOBS,
+    /still running it. No fault explains/,
+    'After a restart, leases are no longer renewed, so long jobs run twice.',
+  ),
+  passes('renews', LONG_JOBS, 'Jobs outlast their first lease, which is renewed.'),
   passes('standby', JOBS, 'Only one worker is active, and another one takes over after a restart.'),
   doubts('rare-damage', SWARM, /checksum mismatch/, 'In one test of a swarm, reads report a wrong checksum.'),
   passes('slow-recovery', SWARM, 'In a swarm, all requests fail for 1.5 s after each restart.'),

@@ -11,6 +11,9 @@ interface Request {
   readonly input: unknown;
 }
 
+/** How much longer a lease lasts if it is renewed. */
+const RENEWED_MS = 2000;
+
 const NAMES = {
   register: ['read', 'write', 'cas'],
   jobs: ['add', 'cancel', 'take', 'finish'],
@@ -66,6 +69,14 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       if (f === 'finish' && trouble === 'runs-twice') {
         const [{ id: job }] = input as [StoredJob];
         if (!finished.has(job)) return void finished.add(job);
+      }
+      if (f === 'take' && (trouble === 'renews' || (trouble === 'renewal-dies' && !wasRestarted))) {
+        const jobs = table.jobs().map((job) => (job.isLeased ? { ...job, due: job.due + RENEWED_MS } : job));
+        return jobOperations.take({
+          now: table.now,
+          jobs: () => jobs,
+          put: (name, job) => table.put(name, job),
+        });
       }
       return jobOperations[f as keyof typeof jobOperations](table, key, input as never);
     };
