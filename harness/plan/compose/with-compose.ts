@@ -171,7 +171,9 @@ export async function withCompose(
   const account = included?.account?.(settingsOf(model, model.services[first] as ComposeService));
   return {
     system: {
-      ...onlyAt(own, new Set(clients.flatMap((service) => nodesOf(model, service)))),
+      ...onlyAt(own, new Set(clients.flatMap((service) => nodesOf(model, service))), (node) =>
+        isApplication ? healthCheckOf(model.services[serviceOf(node)]) : undefined,
+      ),
       size: nodes.length,
       readySeconds,
       databases: databases.length > 0 ? databases : undefined,
@@ -330,17 +332,33 @@ function noServer(file: string, model: Model, port: number | undefined): UsageEr
 }
 
 /**
- * Wraps a system so that its clients, its setup and its status queries reach only these nodes. Any other node counts as
- * ready as soon as it is running.
+ * Returns the command of a service's health check. Labrys runs it itself after a restart, because the engine may do so
+ * only twice a minute.
  */
-function onlyAt(system: System, names: ReadonlySet<string>): System {
+function healthCheckOf(service: ComposeService | undefined): readonly string[] | undefined {
+  const { test: [kind, ...words] = [], disable = false } = service?.healthcheck ?? {};
+  if (disable) return undefined;
+  return kind === 'CMD' ? words : kind === 'CMD-SHELL' ? ['/bin/sh', '-c', ...words] : undefined;
+}
+
+/**
+ * Wraps a system so that its clients, its setup and its status queries reach only these nodes. Any other node counts as
+ * ready once it is running and the command that `checkOf` returns for it, if any, succeeds.
+ */
+function onlyAt(
+  system: System,
+  names: ReadonlySet<string>,
+  checkOf: (node: Node) => readonly string[] | undefined,
+): System {
   const serves = ({ name }: Pick<Node, 'name'>): boolean => names.has(name);
   return {
     ...system,
     serves,
     async ready(node, context) {
-      if (serves(node)) await system.ready(node, context);
-      else if ((await node.state()) !== 'running') throw new Error('it is not running');
+      if (serves(node)) return await system.ready(node, context);
+      if ((await node.state()) !== 'running') throw new Error('it is not running');
+      const check = checkOf(node);
+      if (check) await node.exec?.(check, context.signal);
     },
     setup: async (nodes, context, workload) => system.setup?.(nodes.filter(serves), context, workload),
     leaders:

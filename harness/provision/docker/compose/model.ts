@@ -39,7 +39,7 @@ export interface ComposeService {
   }[];
   readonly devices?: readonly (string | { readonly source: string })[];
   readonly expose?: readonly string[];
-  readonly healthcheck?: object;
+  readonly healthcheck?: { readonly test?: readonly string[]; readonly disable?: boolean };
   readonly links?: readonly string[];
   readonly network_mode?: string;
   readonly networks?: Readonly<
