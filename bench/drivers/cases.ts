@@ -16,6 +16,10 @@ export const STACKS = {
     'kysely-catch': 'Kysely, and the same callback',
     'sequelize-hook': 'Sequelize at the serializable level, and an `afterCommit` hook',
   },
+  pgbouncer: {
+    'knex-cancel': 'Knex behind PgBouncer, and a timeout with `cancel: true`',
+    'postgres-js-cancel': 'postgres.js behind PgBouncer, and `cancel` after a timeout',
+  },
   mysql: {
     'typeorm-save': 'TypeORM, and `save` of several entities',
     'knex-all': 'Knex, and `Promise.all` in a transaction',

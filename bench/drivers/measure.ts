@@ -29,7 +29,7 @@ const FAULTS: Readonly<Record<string, string>> = {
 const appliesTo = (stack: string, fault: string): boolean =>
   stack !== 'mqtt' || !['held-locks', 'conflicts'].includes(fault);
 
-type Outcome = 'atomic' | 'partial' | 'lost' | 'unknown';
+type Outcome = 'atomic' | 'partial' | 'lost' | 'not canceled' | 'unknown';
 interface Run {
   readonly stack: string;
   readonly nemesis: string;
@@ -44,7 +44,7 @@ function measure(stack: Stack, nemesis: string, seed: number, list = ''): Run {
   // The cases share the clients, so each of them needs several to have transactions in progress.
   const load =
     cases.length > 4 ? ['--clients', String(6 * cases.length), '--rate', String(3 * cases.length)] : [];
-  const variant = nemesis.startsWith('lost') ? ':api..db' : '';
+  const variant = nemesis.startsWith('lost') ? `:api..${stack === 'pgbouncer' ? 'pool' : 'db'}` : '';
   const faults = nemesis === 'swarm' ? [nemesis] : [nemesis + variant, '--time', FAULTS[nemesis] ?? ''];
   const words = [
     join(import.meta.dirname, 'system.ts'),
@@ -63,8 +63,9 @@ function measure(stack: Stack, nemesis: string, seed: number, list = ''): Run {
   const faultsConfirmed = metrics?.faultsConfirmed ?? 0;
   const outcomeOf = (name: string): Outcome => {
     const property = properties.find((one) => one.name === `${name} is atomic`);
+    const text = JSON.stringify(property);
     if (property?.outcome === 'violated')
-      return JSON.stringify(property).includes('only a part') ? 'partial' : 'lost';
+      return text.includes('only a part') ? 'partial' : text.includes('canceled') ? 'not canceled' : 'lost';
     return property?.outcome === 'held' && faultsConfirmed > 0 ? 'atomic' : 'unknown';
   };
   console.log(`${stack} ${nemesis} ${seed} ${list}: ${verdict}. ${sentence}`);
@@ -124,7 +125,8 @@ service](../../bench/drivers/README.md) that stores an order of three parts thro
 
 - **partial** means that only some parts of an order were stored, or that its mail was sent although it was not stored.
 - **lost** means that the library reported success for an order that was not stored.
-- *atomic* means that neither happened in one short run. It is no proof.
+- **not canceled** means that the library reported an order as canceled, and it was stored anyway.
+- *atomic* means that none of this happened in one short run. It is no proof.
 
 ${table(head, rows)}
 

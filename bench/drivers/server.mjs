@@ -3,7 +3,7 @@
  * CASES may select some of them. Each case has its own pool of connections.
  *
  * `POST /CASE/KEY` places an order, which consists of three parts. `GET /CASE` returns how many parts of each order are
- * stored.
+ * stored. The status 409 says that the library has canceled the order.
  */
 import { createServer } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -31,7 +31,7 @@ createServer(async (request, response) => {
     if (request.method === 'POST') await place.get(name)(`${name}/${key}`);
     else if (place.has(name)) response.write(JSON.stringify(await stack.countParts(`${name}/`)));
   } catch (error) {
-    response.statusCode = 500;
+    response.statusCode = error.isCanceled ? 409 : 500;
     response.write(String(error.message).trim().split('\n').at(-1));
   }
   response.end();

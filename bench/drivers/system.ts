@@ -20,7 +20,9 @@ const isAtomic = (name: string): Invariant => ({
     const stored = (await (await fetch(`http://api/${name}`)).json()) as Record<string, number>;
     for (const { action, key, outcome } of calls()) {
       const parts = stored[`${name}/${key}`] ?? 0;
-      if (action !== name || parts === PARTS) continue;
+      if (action !== name) continue;
+      assert.ok(outcome !== 'fail' || parts === 0, `${key} was reported as canceled, but is stored`);
+      if (parts === PARTS) continue;
       assert.ok(parts === 0, `only a part of ${key} is stored`);
       assert.ok(outcome !== 'ok', `${key} was confirmed, but is not stored`);
     }
