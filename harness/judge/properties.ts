@@ -415,7 +415,7 @@ function findingsOf(run: Evaluations, requires: Plan['requires']): Finding[] {
 function recoveryFinding(probes: readonly Operation[], noun: string, { hadFaults }: Evaluations): Finding {
   const series = [...Map.groupBy(probes, ({ input }) => JSON.stringify(input)).values()];
   const calls = series.find((all) => all.at(-1)?.outcome !== 'ok') ?? [];
-  const { action, via } = (calls[0]?.input ?? {}) as Partial<Probe>;
+  const { action, via, oldKey } = (calls[0]?.input ?? {}) as Partial<Probe>;
   const failed = calls.filter(({ outcome }) => outcome !== 'ok').length;
   const advice =
     noun === 'action' && calls.at(-1)?.outcome === 'fail'
@@ -424,8 +424,8 @@ function recoveryFinding(probes: readonly Operation[], noun: string, { hadFaults
   return finding(
     `each ${noun} worked in the end`,
     action !== undefined &&
-      `${action} no longer worked${via === undefined ? '' : ` through ${via}`} after the ${hadFaults ? 'faults' : 'load'} had ended`,
-    ` It had succeeded before, but now ${count(failed)} of ${plural(calls.length, 'call')} failed.${lastError(calls)}${advice}`,
+      `${action} no longer worked${via === undefined ? '' : ` through ${via}`}${oldKey === undefined ? '' : ` for ${oldKey}`} after the ${hadFaults ? 'faults' : 'load'} had ended`,
+    ` It had succeeded ${oldKey === undefined ? 'before' : 'for other keys'}, but now ${count(failed)} of ${plural(calls.length, 'call')} failed.${lastError(calls)}${advice}`,
   );
 }
 

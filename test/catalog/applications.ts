@@ -122,6 +122,28 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     says: /order no longer worked .* returned 403/,
   },
   {
+    behavior: 'keys-stay-locked',
+    about: 'An order that failed while the database was down gets 409 for good, although new orders work.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /order no longer worked for k\d+ .* returned 409/,
+  },
+  {
+    behavior: 'old-orders-fail',
+    workload: 'journey',
+    about: 'Paying for an old order gets 500, although new orders can be paid for.',
+    verdict: 'undecided',
+    says: /pay no longer worked for k\d+ .* returned 500/,
+  },
+  {
+    behavior: 'drops-orders',
+    workload: 'pages',
+    about:
+      'An action asserts that its order is found, which sometimes fails, while another of its reads gets 429.',
+    verdict: 'undecided',
+    says: /expected 200, but got 404/,
+  },
+  {
     behavior: 'no-route',
     workload: 'totals',
     about: 'Every order gets 404, and the action ignores the response.',
@@ -209,6 +231,36 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     workload: 'hedged',
     about:
       'An action sends a `Request` object, and an invariant sends each read twice and aborts the slower copy.',
+    verdict: 'pass',
+  },
+  {
+    behavior: 'locks-expire',
+    about: 'An order that failed while the database was down gets 409 for the next 30 s.',
+    restarts: true,
+    verdict: 'pass',
+  },
+  {
+    behavior: 'replays-errors',
+    about: 'Every retry of an order that failed gets the error of the first attempt.',
+    restarts: true,
+    verdict: 'pass',
+  },
+  {
+    behavior: 'rejects-repeats',
+    about: 'Every duplicate of an order gets 409, whether or not the order succeeded.',
+    restarts: true,
+    verdict: 'pass',
+  },
+  {
+    behavior: 'old-orders-expire',
+    workload: 'journey',
+    about: 'Paying for an old order gets 410.',
+    verdict: 'pass',
+  },
+  {
+    behavior: 'plain',
+    workload: 'pages',
+    about: 'An action ignores the 429 of a read that it does not need.',
     verdict: 'pass',
   },
   rests(409),

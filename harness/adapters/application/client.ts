@@ -10,7 +10,7 @@ import {
   Violation,
 } from '../../errors.ts';
 import { seeded } from '../../random.ts';
-import { ROUTINE_STATUSES } from '../../support/error-kinds.ts';
+import { ROUTINE_STATUSES, soundsLikeDamage } from '../../support/error-kinds.ts';
 import { isMistake } from '../../support/inspect-error.ts';
 import { deadline } from '../../time.ts';
 import type { Evaluation, Probe } from '../../workload.ts';
@@ -101,6 +101,11 @@ export async function startApplication(
       replicas.count(routes.chosen, 'accepted');
       return result;
     } catch (error) {
+      if (
+        probe?.oldKey !== undefined &&
+        (Object.hasOwn(earlier, action) || !isStuck(error, exchanges, probe))
+      )
+        return { replicas: [], refused: String(error) };
       if (!isNotApplied(error)) throw error;
       end('fail');
       if (error instanceof Refused) replicas.count(routes.chosen, 'refused');
@@ -184,6 +189,19 @@ export async function startApplication(
   };
 }
 
+/** The statuses with which an application says that another request for the same key is in progress. */
+const IN_PROGRESS: readonly unknown[] = [409, 423, 425];
+
+/**
+ * Returns whether an action's error shows that an old key cannot be used at present. A correct application may have let
+ * the key expire, and it may answer a retry with the error that the first call got.
+ */
+function isStuck(error: unknown, { failure, lastStatus }: Exchanges, { isRetry }: Probe): boolean {
+  if (soundsLikeDamage(String(error))) return true;
+  const isDeclared = isNotApplied(error) && !(error instanceof Refused);
+  return !isDeclared && (isRetry ? IN_PROGRESS.includes(lastStatus) : failure !== undefined);
+}
+
 /** A replica refuses everything if, judging by the other replicas, the chance of its refusals is below this. */
 const UNLIKELY = 1e-5;
 
@@ -242,6 +260,10 @@ const hasSeenWrongData = (error: unknown, { lastStatus }: Exchanges): error is E
   !isNotApplied(error) &&
   !isMistake(error);
 
+/** Returns whether a failed assertion objects to the status of a response that was a real answer, such as 404. */
+const isAboutAnswer = (error: unknown, { statuses }: Exchanges): error is AssertionError =>
+  isFailedAssertion(error) && statuses.has(error.actual as number) && !isRoutine(error.actual as number);
+
 const unparsable = (cause: unknown, { lastAnswers }: Exchanges): Error =>
   new Inexcusable(`it could not parse the response when ${lastAnswers.at(-1)}`, { cause });
 
@@ -272,6 +294,8 @@ export async function resultOfAction(
   } catch (error) {
     if (isNotApplied(error) || isViolation(error)) throw error;
     const { failure, refusal, lastStatus, lastAnswers } = exchanges;
+    if (isAboutAnswer(error, exchanges) && failure !== undefined && exchanges.failedWrite === undefined)
+      throw new Inexcusable(`after a failed read, an assertion failed: ${describeAssertion(error)}`);
     // The action lacked some data, or its request conflicted with another one, so its own error proves nothing.
     if (failure !== undefined && (isFailedAssertion(error) || isMistake(error)))
       throw failure instanceof StatusError ? refused(failure) : (failure as Error);

@@ -55,6 +55,8 @@ export class Exchanges {
   onRequest: ((request: SentRequest) => void) | undefined;
   /** The status of the last response. */
   lastStatus: number | undefined;
+  /** The statuses of all responses, except those that ask the client to try again later. */
+  readonly statuses = new Set<number>();
   /** False as long as it is certain that the call has not changed anything. */
   mayHaveWritten = false;
   /** The writes that have been sent and have not ended yet. They may still take effect. */
@@ -94,7 +96,10 @@ export class Exchanges {
     this.lastStatus = status;
     if (isNoAnswer(request, status))
       this.#unanswered.set(id, { error: new StatusError(answer, status), isWrite: !isRead(request) });
-    else if (this.#unanswered.delete(id)) this.hasRetried = true;
+    else {
+      this.statuses.add(status);
+      if (this.#unanswered.delete(id)) this.hasRetried = true;
+    }
     if (!isRefusal(status)) this.#accepted.add(id);
     if (isRead(request) && this.#hasWritten) return;
     this.#refusal = this.#accepted.has(id) ? undefined : new StatusError(answer, status);

@@ -2,6 +2,7 @@ import type { Key, Operations } from 'knossos-js';
 import { AFTERMATH_NS } from 'knossos-js/authoring';
 import type { Invocation, Observation, OperationGenerator, Property, Turn } from '../../workload.ts';
 import { isAbnormalRejection, PATIENCE_NS, RecoveryProbes, RETRY_NS, STREAK } from '../recovery.ts';
+import { OldKeys, type OldCall } from './old-keys.ts';
 
 type Next = Invocation<Operations> | 'wait' | 'done';
 
@@ -19,6 +20,10 @@ const RECENT = 8;
 
 /** The fraction of calls to an idempotent action that are immediately sent a second time. */
 const DUPLICATE_SHARE = 0.25;
+/** If another action comes after an action, these of its successes are not followed until the very end of the run. */
+const FOLLOWED_LAST: readonly number[] = [5, 20, 80];
+/** The maximum number of calls of one idempotent action that are retried at the very end of the run. */
+const MAX_RETRIED_LAST = 20;
 
 /**
  * Generates the operations of the main phase. It calls actions on a steady stream of new keys, and evaluates the
@@ -53,6 +58,8 @@ export class Traffic implements OperationGenerator<Operations> {
   readonly #retried = new Set<string>();
   /** For each action that comes after another one, that other action and the keys that are ready for it. */
   readonly #followers: ReadonlyMap<string, { readonly first: string; readonly keys: Key[] }>;
+  readonly #successes = new Map<string, number>();
+  readonly #followedLast: OldCall[] = [];
   #calls = 0;
 
   constructor(
@@ -93,6 +100,28 @@ export class Traffic implements OperationGenerator<Operations> {
     return key;
   }
 
+  /**
+   * The calls that show whether old keys can still be used. They continue a few journeys that were begun early, and
+   * retry the idempotent calls that never succeeded, because a fault may have left their keys locked. An application may
+   * refuse every duplicate, so those are retried only if it accepts the duplicate of a successful call.
+   */
+  get oldCalls(): readonly OldCall[] {
+    const all = [...this.#actionsOn];
+    const retries = this.#idempotent.flatMap((action): OldCall[] => {
+      const [done] = all.findLast(([, { succeeded }]) => succeeded.has(action)) ?? [];
+      const ifAccepted = all
+        .filter(([, { succeeded, possible }]) => possible.includes(action) && !succeeded.has(action))
+        // A key is most likely to be locked if its retry was refused, which leaves a single possible call.
+        .toSorted(([, a], [, b]) => a.possible.length - b.possible.length)
+        .slice(0, MAX_RETRIED_LAST)
+        .map(([key]): OldCall => ({ action, key, isRetry: true }));
+      return done === undefined || ifAccepted.length === 0
+        ? []
+        : [{ action, key: done, isRetry: true, ifAccepted }];
+    });
+    return [...this.#followedLast, ...retries];
+  }
+
   observe(event: Observation<Operations>): void {
     const { type, process, f, key } = event;
     if (key === undefined || !this.#actions.includes(f as string)) return;
@@ -119,8 +148,11 @@ export class Traffic implements OperationGenerator<Operations> {
     const steps = [...new Set([...succeeded, ...possible.filter((other) => other !== f), f])];
     if (steps.length <= (this.steps.get(f)?.length ?? Infinity)) this.steps.set(f, steps);
     succeeded.add(f);
-    for (const { first, keys } of this.#followers.values())
-      if (first === f) keys.push(...Array.from({ length: this.#callsPerKey }, () => key));
+    const successes = (this.#successes.get(f) ?? 0) + 1;
+    this.#successes.set(f, successes);
+    for (const [action, { first, keys }] of this.#followers)
+      if (first === f && FOLLOWED_LAST.includes(successes)) this.#followedLast.push({ action, key });
+      else if (first === f) keys.push(...Array.from({ length: this.#callsPerKey }, () => key));
   }
 }
 
@@ -138,7 +170,7 @@ export const EVERY_REPLICA = 'at every replica';
 /**
  * Returns the generator of the final phase. It first retries each action until it works again, and only then evaluates
  * the invariants. This keeps the invariants' time limits from running out while a restarted database is still replaying
- * its log.
+ * its log. Old keys are tried last, because a retry could repair what the invariants are meant to find.
  */
 export const finalOperations = (
   invariants: readonly Property[],
@@ -151,8 +183,23 @@ export const finalOperations = (
       concurrency: Infinity,
       rejected: traffic.rejected,
     },
-    () => new FinalChecks(invariants, traffic.keys),
+    () => oneAfterTheOther(new FinalChecks(invariants, traffic.keys), new OldKeys(traffic.oldCalls)),
   );
+
+/** The first generator must not be done while any of its operations is in progress. */
+function oneAfterTheOther(
+  first: OperationGenerator<Operations>,
+  second: OperationGenerator<Operations>,
+): OperationGenerator<Operations> {
+  let current = first;
+  return {
+    next(turn) {
+      const next = current.next(turn);
+      return next === 'done' && current === first ? (current = second).next(turn) : next;
+    },
+    observe: (event) => current.observe?.(event),
+  };
+}
 
 /** The work that remains to be done for one invariant in the final phase, as a queue of evaluations. */
 interface Queue {

@@ -7,6 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 const [name, address, db, data, behavior, crash] = process.argv.slice(2);
 
+/** How long a key stays locked after its order has failed. */
+const LOCK_MS = { 'keys-stay-locked': Infinity, 'locks-expire': 30_000 };
+
 /** Returns the handler of the database, which maps keys to rows and syncs every change. */
 function database() {
   const journal = openSync(`${data}/journal`, 'a');
@@ -37,6 +40,7 @@ function database() {
 function api() {
   const seen = new Set();
   const inProgress = new Set();
+  const lockedUntil = new Map();
   let [requests, writes, lastWrite] = [0, 0, Infinity];
   /** Whether the latest request to the database failed, and the time at which the database was last seen to be back. */
   let [isAway, backAt] = [false, undefined];
@@ -70,10 +74,18 @@ function api() {
     if (behavior === 'keys-in-memory')
       return await ask(seen.has(key) ? 'get' : (seen.add(key), 'charge'), key);
     if (behavior === 'rejects-duplicates' && inProgress.has(key)) return [409, 'this order is in progress'];
+    if (behavior === 'rejects-repeats' && seen.has(key)) return [409, 'this key has been used'];
+    if (lockedUntil.get(key) > performance.now()) return [409, 'this order is in progress'];
+    if (behavior === 'replays-errors' && seen.has(`failed ${key}`)) return [500, 'the first attempt failed'];
+    if (behavior === 'rejects-repeats') seen.add(key);
     inProgress.add(key);
     try {
       if (behavior === 'rejects-duplicates') await sleep(200);
-      const [status, row] = await ask('insert', key);
+      const [status, row] = await ask('insert', key).catch((error) => {
+        seen.add(`failed ${key}`);
+        lockedUntil.set(key, performance.now() + (LOCK_MS[behavior] ?? 0));
+        throw error;
+      });
       if (behavior === 'redirects') return [303, '', `/orders/${key}`];
       return [status, behavior === 'renumbers' && isBack(1000) ? { number: writes } : row];
     } finally {
@@ -86,6 +98,7 @@ function api() {
     if (behavior === 'reads-stay-flaky' && isBack() && ++requests % 3 === 0)
       return [500, 'a stale connection'];
     if (behavior === 'reads-hang' && isBack() && ++requests % 10 === 0) await new Promise(() => {});
+    if (behavior === 'drops-orders' && ++requests % 5 === 0) return [404, 'no such order'];
     if (behavior === 'limits-first-read' && ++requests === 1) return [429, 'slow down'];
     if (behavior === 'garbles' && isBack(1000)) return [200];
     const idleMs = performance.now() - lastWrite;
@@ -111,6 +124,15 @@ function api() {
     if (resource === 'reservations') return [409, 'it is reserved already'];
     if (resource === 'count')
       return behavior === 'one-miscounts' && name === 'api2' ? [200, 0] : await ask('count');
+    if (resource === 'offers') return [429, 'slow down'];
+    if (
+      resource === 'payments' &&
+      behavior.startsWith('old-orders-') &&
+      (await ask('get', key))[1].newer > 25
+    )
+      return behavior === 'old-orders-expire'
+        ? [410, 'the order has expired']
+        : [500, 'the archive is offline'];
     if (resource === 'payments' && behavior === 'payments-get-lost' && ++requests % 4 === 0)
       return [404, 'no such order'];
     if (resource === 'payments')

@@ -94,6 +94,17 @@ export default defineSystem({
       invariants: charged,
     }),
     application({
+      name: 'pages',
+      actions: {
+        async order(context) {
+          await order(context);
+          const [page] = await Promise.all([find(context), send('GET', 'offers')(context)]);
+          assert.equal(page.status, 200);
+        },
+      },
+      invariants: { 'nothing is checked': { always: () => true } },
+    }),
+    application({
       name: 'totals',
       actions: { order: async (context) => void (await order(context)) },
       invariants: {
