@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { prepare } from '../../harness/plan/prepare.ts';
 import { parseOptions } from '../../harness/plan/test-options.ts';
 import { runTest } from '../../harness/run/run-test.ts';
+import { withReusedThreads } from '../../harness/run/thread-policy.ts';
 import { APPLICATION_ROWS, RESTARTS, SHOP } from './applications.ts';
 
 const seed = Number(process.env['LABRYS_CATALOG_SEED'] ?? 1);
@@ -16,8 +17,10 @@ test.for(APPLICATION_ROWS)('$behavior: $verdict', async (row) => {
     options: { behavior, ...(crashes && { crash: 'once' }) },
     allowCrashes: crashes,
     ...(restarts && RESTARTS),
+    ...row.faults,
   });
-  const { result } = await runTest(await prepare(SHOP, options), { needsMap: false });
+  const prepared = await prepare(SHOP, options);
+  const { result } = await runTest(prepared, { needsMap: false, environment: withReusedThreads(prepared) });
   expect(result.verdict, result.sentence).toBe(verdict);
   expect(result.sentence).toMatch(says);
 });

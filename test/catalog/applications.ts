@@ -20,6 +20,9 @@ export interface ShopRow {
 /** The options that restart the database at least once during a test of a few seconds. */
 export const RESTARTS = { nemesis: 'kill:@db', nemesisInterval: '2s', quorum: 'always' } as const;
 
+const LOST_REQUESTS = { nemesis: 'lost-request:api1..db', nemesisInterval: '1s' };
+const STALL = { nemesis: 'stall:api1..db', nemesisInterval: '1s', time: '18s' };
+
 const rests = (status: number): ShopRow => ({
   behavior: `rests-${status}`,
   about: `The shop responds with ${status} to all requests for 3 s after the database has restarted.`,
@@ -33,6 +36,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
   readonly availability?: number;
   /** True if the database exits once during the load, and the test allows that. */
   readonly crashes?: true;
+  readonly faults?: { readonly nemesis: string; readonly time?: string; readonly nemesisInterval?: string };
 })[] = [
   {
     behavior: 'one-stays-read-only',
@@ -142,6 +146,21 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
       'An action asserts that its order is found, which sometimes fails, while another of its reads gets 429.',
     verdict: 'undecided',
     says: /expected 200, but got 404/,
+  },
+  {
+    behavior: 'assumes-delivery',
+    about: 'The shop confirms an order if its connection to the database is reset, and requests are lost.',
+    faults: LOST_REQUESTS,
+    verdict: 'violation',
+    says: /a confirmed order can be found/,
+  },
+  {
+    behavior: 'assumes-failure',
+    workload: 'refusals',
+    about: 'The shop refuses an order if the database does not answer within 5 s, and their link stalls.',
+    faults: STALL,
+    verdict: 'violation',
+    says: /an order that failed does not exist/,
   },
   {
     behavior: 'no-route',
@@ -261,6 +280,14 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     behavior: 'plain',
     workload: 'pages',
     about: 'An action ignores the 429 of a read that it does not need.',
+    verdict: 'pass',
+  },
+  { behavior: 'plain', about: 'Requests to the database are lost.', faults: LOST_REQUESTS, verdict: 'pass' },
+  {
+    behavior: 'plain',
+    workload: 'refusals',
+    about: 'A link to the database stalls.',
+    faults: STALL,
     verdict: 'pass',
   },
   rests(409),

@@ -78,6 +78,9 @@ function api() {
     if (lockedUntil.get(key) > performance.now()) return [409, 'this order is in progress'];
     if (behavior === 'replays-errors' && seen.has(`failed ${key}`)) return [500, 'the first attempt failed'];
     if (behavior === 'rejects-repeats') seen.add(key);
+    if (behavior === 'assumes-delivery') return await ask('insert', key).catch(() => [200, 'sent']);
+    if (behavior === 'assumes-failure')
+      return await Promise.race([ask('insert', key), sleep(5000, [409, 'the order was canceled'])]);
     inProgress.add(key);
     try {
       if (behavior === 'rejects-duplicates') await sleep(200);

@@ -31,6 +31,15 @@ const charged: Application['invariants'] = {
   },
 };
 
+const refused: Application['invariants'] = {
+  'an order that failed does not exist': {
+    forEachKey: true,
+    within: '1s',
+    eventually: async (context) =>
+      context.calls().some(({ outcome }) => outcome !== 'fail') || (await find(context)).status === 404,
+  },
+};
+
 export default defineSystem({
   name: 'shop',
   size: 3,
@@ -145,15 +154,9 @@ export default defineSystem({
           await Promise.all([order(context), reserve()]);
         },
       },
-      invariants: {
-        'an order that failed does not exist': {
-          forEachKey: true,
-          within: '1s',
-          eventually: async (context) =>
-            context.calls().some(({ outcome }) => outcome !== 'fail') || (await find(context)).status === 404,
-        },
-      },
+      invariants: refused,
     }),
+    application({ name: 'refusals', actions: { order }, invariants: refused }),
     application({
       name: 'journey',
       actions: {
