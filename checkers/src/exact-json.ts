@@ -115,7 +115,7 @@ export function longDecimal(token: string, exactDigits: number = DIGITS_OF_A_NUM
 
 /**
  * Prints a value like `JSON.stringify`, but also prints `bigint`s, with all their digits. Returns the empty string for
- * `undefined`, and `…` for a value that is nested too deeply. If `indent` is given, each element goes on its own line,
+ * `undefined`, and `…` for a value that is circular or nested too deeply. If `indent` is given, each element goes on its own line,
  * indented by that many spaces per level.
  */
 export function printJson(value: unknown, indent = 0): string {
@@ -131,18 +131,26 @@ export function printJson(value: unknown, indent = 0): string {
   }
 }
 
-/** Prints a value recursively. `newline` is a line break followed by the indentation of the value. */
-function printParts(value: unknown, indent: number, newline: string): string | undefined {
+/** Prints a value recursively. `newline` is a line break followed by the indentation of the value, and `outer` holds the values that contain it. */
+function printParts(
+  value: unknown,
+  indent: number,
+  newline: string,
+  outer = new Set<object>(),
+): string | undefined {
   if (typeof value === 'bigint') return String(value);
   if (isRawJSON?.(value)) return value.rawJSON;
   if (typeof value !== 'object' || value === null || 'toJSON' in value) return JSON.stringify(value);
+  if (outer.has(value)) throw new TypeError('the value is circular');
+  outer.add(value);
   const inner = newline + ' '.repeat(indent);
   const parts = Array.isArray(value)
-    ? value.map((part) => printParts(part, indent, inner) ?? 'null')
+    ? value.map((part) => printParts(part, indent, inner, outer) ?? 'null')
     : Object.entries(value).flatMap(([name, part]) => {
-        const text = printParts(part, indent, inner);
+        const text = printParts(part, indent, inner, outer);
         return text === undefined ? [] : [`${JSON.stringify(name)}:${indent > 0 ? ' ' : ''}${text}`];
       });
+  outer.delete(value);
   const content =
     indent > 0 && parts.length > 0 ? `${inner}${parts.join(`,${inner}`)}${newline}` : parts.join();
   return Array.isArray(value) ? `[${content}]` : `{${content}}`;
