@@ -141,7 +141,9 @@ async function serve(
     });
   const prefix = `/${randomUUID()}/`;
   const server = await cluster.serve((node, path, respond) => {
-    if (path.startsWith(prefix)) return calls.begin(node, path.slice(prefix.length), respond);
+    // A worker may add a query, such as the id of a trace.
+    if (path.startsWith(prefix))
+      return calls.begin(node, path.slice(prefix.length).replace(/\?.*/, ''), respond);
     respond(404);
     return () => {};
   });
