@@ -48,6 +48,7 @@ const REFUSED = 'echo "curl: (7) Failed to connect to api port 80" >&2';
 test.for<[string, boolean]>([
   ['echo "k7 has two numbers"; exit 1', true],
   ['echo "k7 has two numbers"; exit 3', false],
+  ['echo "assertion left == right failed"; exit 101', true],
   ['exit 1', false],
   ['echo "placing an order"; exit 1', false],
   [`${REFUSED}; exit 1`, false],
@@ -89,6 +90,9 @@ test.for([
   ['echo "curl: (22) The requested URL returned error: 404" >&2; exit 22', 'failed'],
   ['echo "k7 has a total of 503"; exit 1', 'failed'],
   ['if then', 'error'],
+  ['if no-such-program; then exit 1; fi', 'error'],
+  [`echo '{"statusCode":429}'; exit 1`, 'error'],
+  [`echo '{"status": 200, "total": 429}'; exit 1`, 'failed'],
   ['[ "$(no-such-program)" = 1 ]', 'error'],
   ['set -u; echo $NO_SUCH_VARIABLE', 'error'],
   ['kill -SEGV $$', 'error'],

@@ -75,14 +75,16 @@ export async function untilEnded(
   };
 }
 
+/** Matches the errors of a shell, which goes on after most of them. A check that has skipped a step may exit with 0. */
+const SHELL_ERROR =
+  /^\S+: (line )?\d+: .*(: (command )?not found|unbound variable|parameter not set|[Ss]yntax error|[Bb]ad substitution|unexpected (EOF|operator)|Permission denied|Illegal (number|option)|(operator|expression) expected)/;
 /**
  * Matches the error messages of interpreters and container engines that indicate a broken program, such as a script
  * with a syntax error. The exit code of such a program says nothing about the system under test.
  */
 const BROKEN = new RegExp(
   [
-    /^\S+: (line )?\d+: .*(: (command )?not found|unbound variable|parameter not set|[Ss]yntax error|[Bb]ad substitution)/,
-    /^\S+: (line )?\d+: .*(unexpected (EOF|operator)|Permission denied|Illegal (number|option)|(operator|expression) expected)/,
+    SHELL_ERROR,
     /^(\w*Error \[(?!ERR_ASSERTION)\w+\]|SyntaxError|IndentationError|TabError|NameError|ImportError|ModuleNotFoundError|ReferenceError): /,
     /^Error: (Cannot find module|Could not find or load main class)|^Can't locate .* in @INC|^syntax error at /,
     /exec format error|^(OCI runtime )?exec\b.*(failed|no such file or directory)|error while loading shared libraries/,
@@ -90,6 +92,8 @@ const BROKEN = new RegExp(
     .map(({ source }) => source)
     .join('|'),
 );
+/** Matches the words before an HTTP status in a message, in JSON or in the dump of an object. */
+const BEFORE_STATUS = `returned error:|HTTP Error|HTTP/[\\d.]+|^ +actual:|\\b(http_?)?status([ _]?code)?["']?[:=]?`;
 const ROUTINE_STATUS = ROUTINE_STATUSES.join('|');
 /** Matches the messages of a program that could not reach a service, or that was told to try again later. */
 const UNREACHABLE = new RegExp(
@@ -97,9 +101,7 @@ const UNREACHABLE = new RegExp(
     /connection (refused|reset|timed out|aborted)|\bE(CONNREFUSED|CONNRESET|NOTFOUND|HOSTUNREACH|TIMEDOUT)\b/,
     /could not resolve host|failed to connect|no route to host|closed (the )?connection|socket hang up|other side closed/,
     /\bcurl: \((6|7|18|28|52|55|56)\)|read timed out/,
-    new RegExp(
-      `(returned error:|HTTP Error|HTTP/[\\d.]+|\\bstatus( code)?:?|^ +actual:) (5\\d\\d|408|${ROUTINE_STATUS})\\b`,
-    ),
+    new RegExp(`(${BEFORE_STATUS}) ?(5\\d\\d|408|${ROUTINE_STATUS})\\b`),
     /\b5\d\d Server Error|service unavailable|bad gateway|gateway time-?out|too many requests/,
   ]
     .map(({ source }) => source)
@@ -120,7 +122,7 @@ const FAILED_REQUEST = new RegExp(
 
 /** Matches the messages of a program that received a status that is normal for a healthy system. */
 const ROUTINE = new RegExp(
-  `(returned error:|HTTP Error|HTTP/[\\d.]+|^ +actual:|\\b(status( code)?:?|ERROR|got|returned|answered|HTTP|code)) (${ROUTINE_STATUS})\\b|too many requests`,
+  `(${BEFORE_STATUS}|\\b(ERROR|got|returned|answered|HTTP|code)) ?(${ROUTINE_STATUS})\\b|too many requests`,
   'i',
 );
 
@@ -144,19 +146,22 @@ function lastMessage(lines: readonly string[]): readonly string[] {
   return lines.slice(Math.max(0, lines.findLastIndex(isMessage)));
 }
 
+/** Matches the failed assertions of languages such as Rust and C, whose programs then end with other codes than 1. */
+const FAILED_ASSERTION = /\bassertion\b.*\bfailed\b/i;
+
 /** Matches the line after which Python or Node quotes a line of the program, whose words say nothing about the error. */
 const BEFORE_SOURCE = /^\s*File ".*", line \d+|^(file:\/\/)?\/\S+:\d+$/;
 
 /**
  * Returns whether a driver command that has failed says that it saw something wrong, rather than that a request did not
- * succeed. Such a command exits with 1, and its last words are a message of its own.
+ * succeed. Such a command exits with 1 or has failed an assertion, and its last words are a message of its own.
  *
  * @param isUsual returns whether the command also prints this line when it succeeds
  */
 export function reportsProblem({ code, lastWords }: Ending, isUsual: (line: string) => boolean): boolean {
   const lines = lastWords.flatMap((words) => words.filter((_, i) => !BEFORE_SOURCE.test(words[i - 1] ?? '')));
   return (
-    code === 1 &&
+    (code === 1 || lines.some((line) => FAILED_ASSERTION.test(line.slice(0, 1000)))) &&
     !lines.every(isUsual) &&
     !lines.some((line) => isUnreachable(line) || FAILED_REQUEST.test(searchedPartOf(line)))
   );
@@ -191,8 +196,8 @@ export function meaningOf(ending: Ending): Meaning {
       'late',
       'did not finish in time and was killed (use --with wait=SECONDS to allow more time)',
     );
-  if (code === 0) return meaning('ok', ended);
-  const broken = lines.findLast((line) => BROKEN.test(line.slice(0, 1000)));
+  const broken = lines.findLast((line) => (code === 0 ? SHELL_ERROR : BROKEN).test(line.slice(0, 1000)));
+  if (code === 0 && broken === undefined) return meaning('ok', ended);
   if (broken !== undefined || code === 126 || code === 127)
     return meaning('broken', `could not be run properly and ${ended}`, broken ?? errorLine(lastLines));
   if (isGarbage(lastLines.join('')))
