@@ -194,6 +194,14 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     says: /a fault does not explain.*Cannot read properties of null/,
   },
   {
+    behavior: 'answers-null',
+    workload: 'races',
+    about: 'The same happens to an invariant whose assertions are inside `Promise.any`.',
+    restarts: true,
+    verdict: 'violation',
+    says: /expected 1, but got undefined/,
+  },
+  {
     behavior: 'hides-old-orders',
     about: 'Only the newest ten orders can be found. The test must notice this during the load.',
     verdict: 'violation',

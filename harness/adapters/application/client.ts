@@ -291,7 +291,8 @@ export async function resultOfAction(
   let result: unknown;
   try {
     result = await exchanges.during(action);
-  } catch (error) {
+  } catch (thrown) {
+    const error = unwrapped(thrown);
     if (isNotApplied(error) || isViolation(error)) throw error;
     const { failure, refusal, lastStatus, lastAnswers } = exchanges;
     if (isAboutAnswer(error, exchanges) && failure !== undefined && exchanges.failedWrite === undefined)
@@ -364,10 +365,13 @@ export async function evaluation(
   let problem: string;
   try {
     const answer: unknown = await exchanges.during(() => check(context));
+    // A check that has forgotten an `await` must not count as successful before it has seen its data.
+    await exchanges.untilAllEnded();
     if (answer !== undefined && typeof answer !== 'boolean')
       throw new TypeError(`it returned ${shown(answer)}, but it should return true or false, or use assert`);
     problem = answer === false ? 'the check returned false' : '';
-  } catch (error) {
+  } catch (thrown) {
+    const error = unwrapped(thrown);
     if (isViolation(error)) throw error;
     if (isFailedAssertion(error)) problem = describeAssertion(error);
     else if (exchanges.failure !== undefined) problem = '';
@@ -412,6 +416,12 @@ const isFailedAssertion = (error: unknown): error is AssertionError =>
     'matcherResult' in error ||
     error.constructor.name === 'JestAssertionError') &&
   !((error as AssertionError).actual instanceof Error);
+
+/** If every attempt of `Promise.any` has failed an assertion, returns the first of these errors. */
+const unwrapped = (error: unknown): unknown =>
+  error instanceof AggregateError && error.errors.every(isFailedAssertion)
+    ? (error.errors[0] ?? error)
+    : error;
 
 /**
  * Describes a failed assertion in one line that includes the offending value. Node's own messages are multi-line diffs.

@@ -68,6 +68,7 @@ export class Exchanges {
   /** The error of each request that has failed or was told to try again later, and has not been answered since. */
   readonly #unanswered = new Map<string | symbol, { readonly error: unknown; readonly isWrite: boolean }>();
   readonly #accepted = new Set<string | symbol>();
+  readonly #inProgress = new Set<Promise<unknown>>();
   #hasWritten = false;
   #refusal: StatusError | undefined;
 
@@ -119,6 +120,18 @@ export class Exchanges {
     this.#unanswered.set(identityOf(request), { error, isWrite: !isRead(request) });
     this.mayHaveWritten ||= !isRead(request);
     this.#refusal = undefined;
+  }
+
+  /** Returns the promise of a request, and remembers it for {@link untilAllEnded}. */
+  track<T>(request: Promise<T>): Promise<T> {
+    const tracked = request.finally(() => this.#inProgress.delete(request));
+    this.#inProgress.add(request);
+    return tracked;
+  }
+
+  /** Waits for the requests that the function has not waited for itself. */
+  async untilAllEnded(): Promise<void> {
+    while (this.#inProgress.size > 0) await Promise.allSettled(this.#inProgress);
   }
 
   /** Records an answer for error messages. */

@@ -24,6 +24,18 @@ const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 /** The standard `fetch` follows the same number of redirects. */
 const MAX_REDIRECTS = 20;
 
+type Origin = Pick<Response, 'url' | 'redirected'>;
+
+/** Adds the members that the constructor of `Response` cannot set. */
+function withOrigin(response: Response, origin: Origin): Response {
+  const clone = (): Response => withOrigin(Response.prototype.clone.call(response), origin);
+  return Object.defineProperties(response, {
+    url: { value: origin.url },
+    redirected: { value: origin.redirected },
+    clone: { value: clone },
+  });
+}
+
 /** Decides which replica or node receives each request during one call of a user's function. */
 export class Routes {
   /** The replicas that were chosen. */
@@ -83,7 +95,7 @@ export function servicesFor(
     given: string | URL,
     init: RequestInit,
     redirects = 0,
-  ): Promise<[Response, boolean]> => {
+  ): Promise<[last: Response, wasDone: boolean, origin: Origin]> => {
     const url = new URL(given);
     // Parse the port from the original string, because `URL` drops a port that is the default for its scheme.
     const [, port] = /^\w+:\/\/[^/?#]*:(\d+)(?:[/?#]|$)/.exec(String(given)) ?? [];
@@ -95,20 +107,21 @@ export function servicesFor(
     const response = await fetch(url, { ...init, redirect: redirect === 'follow' ? 'manual' : redirect });
     const { status, headers } = response;
     const location = redirect === 'follow' && REDIRECTS.has(status) ? headers.get('location') : null;
-    if (location === null) return [response, false];
+    if (location === null) return [response, false, { url: new URL(given).href, redirected: redirects > 0 }];
     await response.arrayBuffer();
     const next = new URL(location, url);
+    const shown = new URL(location, given).href;
     const isInside = /^[\d.]+$|^\[/.test(next.hostname) || named(next.hostname).length > 0;
     if (!isInside)
       throw new Error(`${method} ${String(given)} was redirected to ${next.host}, which is no service`);
     if (redirects === MAX_REDIRECTS) throw new Error(`${method} ${String(given)} was redirected too often`);
     const becomesGet = status === 303 ? method !== 'HEAD' : status < 303 && /^post$/i.test(method);
-    const [last, wasDone] = await follow(
+    const [last, wasDone, origin] = await follow(
       next,
       becomesGet ? { ...init, method: 'GET', body: null } : init,
       redirects + 1,
     );
-    return [last, wasDone || becomesGet];
+    return [last, wasDone || becomesGet, origin.url === next.href ? { ...origin, url: shown } : origin];
   };
   const send = async (given: string | URL, init: RequestInit = {}): Promise<Response> => {
     const { host, pathname, search } = new URL(given);
@@ -118,10 +131,10 @@ export function servicesFor(
       body: textOf(init.body),
     };
     const stop = init.signal ? AbortSignal.any([signal, init.signal]) : signal;
-    let response, body, mayBeDone;
+    let response, body, mayBeDone, origin;
     if (!isRead(request)) exchanges.pendingWrites.add(request);
     try {
-      [response, mayBeDone] = await follow(given, { ...init, signal: stop });
+      [response, mayBeDone, origin] = await follow(given, { ...init, signal: stop });
       // Read the body here, so that a connection that breaks halfway through it counts as a failed request.
       body = await response.arrayBuffer();
     } catch (error) {
@@ -145,7 +158,10 @@ export function servicesFor(
     exchanges.answered(request, status, answer);
     // If a write was redirected to a page with its result, the status of that page says nothing about the write.
     exchanges.mayHaveWritten ||= mayBeDone;
-    return new Response(WITHOUT_BODY.has(status) ? null : body, { status, statusText, headers });
+    return withOrigin(
+      new Response(WITHOUT_BODY.has(status) ? null : body, { status, statusText, headers }),
+      origin,
+    );
   };
   const sendRequest = async (request: Request): Promise<Response> => {
     const { url, method, headers, redirect, body } = request;
@@ -172,7 +188,9 @@ export function servicesFor(
   };
   return {
     fetch: (url, init) =>
-      unobserved(() => (url instanceof Request ? sendRequest(new Request(url, init)) : send(url, init))),
+      exchanges.track(
+        unobserved(() => (url instanceof Request ? sendRequest(new Request(url, init)) : send(url, init))),
+      ),
     exec,
     address(name, port) {
       // Labrys cannot see what the user's own driver does with the address.

@@ -214,7 +214,29 @@ export default defineSystem({
         },
       },
     }),
+    application({
+      name: 'races',
+      actions: { order },
+      invariants: {
+        'a confirmed order keeps its charge': {
+          forEachKey: true,
+          async always(context) {
+            const check = async () => assert.equal((await rowOf(find(context)))?.charges, 1);
+            if (context.acknowledged) await Promise.any([check(), check()]);
+          },
+        },
+      },
+    }),
     // The name of a workload has no meaning, even if it is the one that tests with scripts have.
-    application({ name: 'commands', actions: { order }, invariants: charged }),
+    application({
+      name: 'commands',
+      actions: {
+        async order(context) {
+          const { url, redirected } = (await order(context)).clone();
+          assert.deepEqual([url, redirected], [`http://api1/orders/${context.key}`, true]);
+        },
+      },
+      invariants: charged,
+    }),
   ],
 });
