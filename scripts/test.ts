@@ -26,6 +26,8 @@ interface Part {
    * counted.
    */
   readonly kind: 'vitest' | 'check' | 'preparation';
+  /** The name of a later part that may run at the same time, because neither of them depends on real time. */
+  readonly beside?: string;
 }
 
 interface Finished extends Outcome {
@@ -70,7 +72,6 @@ const parts: readonly Part[] = [
   project('unit'),
   project('smoke'),
   project('slow'),
-  project('simulated'),
   project('browser'),
   project('local', inNamespaces),
   project('alone', inNamespaces),
@@ -79,7 +80,9 @@ const parts: readonly Part[] = [
   // missing fails with an explanation.
   { name: 'images', argv: [process.execPath, join(root, 'test/images.ts')], kind: 'preparation' },
   project('docker'),
-  project('vm'),
+  // A virtual machine uses only one core.
+  { ...project('vm'), beside: 'simulated' },
+  project('simulated'),
   // A Kubernetes cluster is started only for the tests that need it.
   project('kubernetes', [join(root, 'test/with-cluster.sh')], ...(isAll ? ['nemesis/'] : [])),
 ];
@@ -104,7 +107,8 @@ const interrupted = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => interrupted.abort());
 
 const finished: Finished[] = [];
-for (const part of parts.filter(isAsked)) if (!interrupted.signal.aborted) finished.push(await run(part));
+for (const group of Map.groupBy(parts.filter(isAsked), ({ name, beside = name }) => beside).values())
+  if (!interrupted.signal.aborted) finished.push(...(await Promise.all(group.map(run))));
 report();
 
 /**

@@ -8,6 +8,7 @@ const { unless } = await findTestEnvironment();
 
 test.skipIf(unless !== '')(
   `workers in containers reach Labrys, which knows them by name${unless}`,
+  { tags: 'exhaustive' },
   async () => {
     using results = scratch();
     const plainJobs = ['order=none', 'keyed=0', 'delay=0', 'fail=0'].flatMap((option) => ['--with', option]);

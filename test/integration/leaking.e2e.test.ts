@@ -5,6 +5,7 @@ import { labrys, noNamespaces, scratch, unless } from './labrys.ts';
 
 test.skipIf(noNamespaces)(
   unless(noNamespaces, 'a node that leaks memory to the end gets no pass'),
+  { tags: 'exhaustive' },
   async () => {
     using results = scratch();
     const system = fileURLToPath(new URL('leaking.ts', import.meta.url));

@@ -165,43 +165,48 @@ const KILLS = Number(process.env['LABRYS_TEST_KILLS'] ?? 3);
 const setUp = (path: string): void => writeFileSync(join(path, 'lonely.mjs'), LONELY);
 
 describe('a nightly run never loses a violation', () => {
-  test('killed at any moment: the next one reports what it has found', async () => {
-    using folder = scratch();
-    const { path } = folder;
-    setUp(path);
-    const results = join(path, 'results');
-    const runOf = (number: number): string | undefined =>
-      globSync(join(results, '*/plan.json')).find((file) => read(file).includes(`--rate ${number}`));
-    const hasRun = (number: number): boolean => runOf(number) !== undefined;
-    const hasResult = (number: number): boolean =>
-      existsSync(join(dirname(runOf(number) ?? 'none'), 'result.json'));
-    const isIn = (name: 'trend.jsonl' | 'junit.xml') => (number: number) =>
-      violations(path)[name]?.includes(number) === true;
-    /**
-     * Each entry gives a condition, and a function that kills the nightly run as soon as the condition becomes true.
-     * With the last entry, the kill arrives while the violation is being shrunk.
-     */
-    const moments = [
-      [hasRun, killNight],
-      [hasResult, killAll],
-      [isIn('trend.jsonl'), killNight],
-      [isIn('junit.xml'), killAll],
-    ] as const;
-    for (const [i, [isNow, kill]] of moments.entries()) {
-      const night = start(['nightly', lonely(path, 101 + i), ...options(path)]);
-      await until(() => isNow(101 + i));
-      kill(night.process.pid as number);
-      await night.finished;
-    }
-    // A test exits on its own when its nightly run is killed.
-    await until(() => footprint(results).every((one) => !one.startsWith('process')));
-    expect(read(join(path, 'notification.md'))).toBe('');
-    const last = await start(['nightly', correct, ...options(path)], summaryIn(path)).finished;
-    const found = violations(path);
-    expect(found['result.json']).toEqual(expect.arrayContaining([102, 103, 104]));
-    expect(found, last.stderr).toEqual(all(found['result.json'] ?? []));
-    expect(last.code).toBe(1);
-  }, 300_000);
+  test(
+    'killed at any moment: the next one reports what it has found',
+    { tags: 'exhaustive' },
+    async () => {
+      using folder = scratch();
+      const { path } = folder;
+      setUp(path);
+      const results = join(path, 'results');
+      const runOf = (number: number): string | undefined =>
+        globSync(join(results, '*/plan.json')).find((file) => read(file).includes(`--rate ${number}`));
+      const hasRun = (number: number): boolean => runOf(number) !== undefined;
+      const hasResult = (number: number): boolean =>
+        existsSync(join(dirname(runOf(number) ?? 'none'), 'result.json'));
+      const isIn = (name: 'trend.jsonl' | 'junit.xml') => (number: number) =>
+        violations(path)[name]?.includes(number) === true;
+      /**
+       * Each entry gives a condition, and a function that kills the nightly run as soon as the condition becomes true.
+       * With the last entry, the kill arrives while the violation is being shrunk.
+       */
+      const moments = [
+        [hasRun, killNight],
+        [hasResult, killAll],
+        [isIn('trend.jsonl'), killNight],
+        [isIn('junit.xml'), killAll],
+      ] as const;
+      for (const [i, [isNow, kill]] of moments.entries()) {
+        const night = start(['nightly', lonely(path, 101 + i), ...options(path)]);
+        await until(() => isNow(101 + i));
+        kill(night.process.pid as number);
+        await night.finished;
+      }
+      // A test exits on its own when its nightly run is killed.
+      await until(() => footprint(results).every((one) => !one.startsWith('process')));
+      expect(read(join(path, 'notification.md'))).toBe('');
+      const last = await start(['nightly', correct, ...options(path)], summaryIn(path)).finished;
+      const found = violations(path);
+      expect(found['result.json']).toEqual(expect.arrayContaining([102, 103, 104]));
+      expect(found, last.stderr).toEqual(all(found['result.json'] ?? []));
+      expect(last.code).toBe(1);
+    },
+    300_000,
+  );
 
   test(
     'stopped at a hundred random moments and more, every report that exists has every recorded violation',

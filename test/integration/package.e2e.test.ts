@@ -285,24 +285,28 @@ test('a project with an old client of its own can install it, and is told so whe
   });
 });
 
-test('the first command of `init http` finds its bug in the simulation, with each version of Node', () => {
-  const { findsBug } = JSON.parse(labrys('init', 'http', '--to', 'simulated', '--json').stdout) as {
-    findsBug: string;
-  };
-  const argv = [
-    'node_modules/labrys/harness/cli/bin.js',
-    ...findsBug.split(' ').slice(2),
-    '--time',
-    '4s',
-    '--json',
-  ];
-  for (const node of [process.execPath, ...(process.env['LABRYS_TEST_NODES']?.split(':') ?? [])]) {
-    const { stdout } = spawnSync(node, argv, { cwd: project, env, encoding: 'utf8' });
-    const { verdict, unrepeatable } = JSON.parse(stdout) as { verdict: string; unrepeatable?: string };
-    expect([node, verdict, unrepeatable]).toEqual([node, 'violation', undefined]);
-  }
-  rmSync(join(project, 'simulated'), { recursive: true });
-}, 600_000);
+test(
+  'the first command of `init http` finds its bug in the simulation, with each version of Node',
+  { tags: 'exhaustive', timeout: 600_000 },
+  () => {
+    const { findsBug } = JSON.parse(labrys('init', 'http', '--to', 'simulated', '--json').stdout) as {
+      findsBug: string;
+    };
+    const argv = [
+      'node_modules/labrys/harness/cli/bin.js',
+      ...findsBug.split(' ').slice(2),
+      '--time',
+      '4s',
+      '--json',
+    ];
+    for (const node of [process.execPath, ...(process.env['LABRYS_TEST_NODES']?.split(':') ?? [])]) {
+      const { stdout } = spawnSync(node, argv, { cwd: project, env, encoding: 'utf8' });
+      const { verdict, unrepeatable } = JSON.parse(stdout) as { verdict: string; unrepeatable?: string };
+      expect([node, verdict, unrepeatable]).toEqual([node, 'violation', undefined]);
+    }
+    rmSync(join(project, 'simulated'), { recursive: true });
+  },
+);
 
 test('commands are printed for pnpm, which creates projects in which npx does not work', () => {
   const { stdout } = withPnpm('init', 'http', '--to', 'for-pnpm');

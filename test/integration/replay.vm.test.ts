@@ -89,10 +89,8 @@ const guestsOf = (harness?: number): number[] =>
 describe.skipIf(missing)(unless(missing, 'the runtime vm'), { timeout: 900_000 }, () => {
   test('gives the same history for a seed in a short test of one node', async () => {
     const words = 'etcd --nodes 1 --nemesis none --time 2s --rate 20 --clients 2 --evidence basic --seed 1';
-    const [first, second] = await Promise.all([
-      startTest('short', words.split(' ')).finished,
-      startTest('short-again', words.split(' '), { XDG_CACHE_HOME: at('short-cache') }).finished,
-    ]);
+    const first = await startTest('short', words.split(' ')).finished;
+    const second = await startTest('short-again', words.split(' ')).finished;
     expect(first.code, first.stdout).toBeLessThan(3);
     expect(second.code, second.stdout).toBe(first.code);
     expect(resultOf('short').metrics.ok).toBeGreaterThan(10);

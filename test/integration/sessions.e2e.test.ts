@@ -15,7 +15,7 @@ describe.each(['sim', 'local'])('read replicas on %s', (runtime) => {
 
   test.skipIf(unavailable)(
     unless(unavailable, 'are causally consistent if sessions carry their tokens'),
-    { tags },
+    { tags: 'exhaustive' },
     async () => {
       const { code, stdout } = await run('--nemesis', 'partition');
       expect({ code, stdout }).toMatchObject({ code: 0 });

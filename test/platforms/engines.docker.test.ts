@@ -13,20 +13,29 @@ import { platforms, whyNoSecondSystem } from './engines.ts';
 
 const missing = (await whyNoCompose((await findTestEnvironment()).engine)) ?? whyNoSecondSystem();
 
-test.skipIf(missing).concurrent.each<[keyof typeof platforms, readonly EngineCheck[]]>([
+const PLATFORMS: readonly [
+  name: keyof typeof platforms,
+  checks: readonly EngineCheck[],
+  ...tags: string[],
+][] = [
   ['podman-rootless', ['mounts and refusals', 'workers’ names']],
-  ['desktop', ['mounts and refusals', 'BuildKit', '`labrys clean`']],
-])(
-  unless(missing, 'the platform %s passes the checks %j'),
-  async (name, checks) => {
-    using results = scratch();
-    chmodSync(results.path, 0o777);
-    await using place = await platforms[name].open(results.path);
-    for (const check of checks)
-      await expect(checkEngine(check, place, results.path)).resolves.toBeUndefined();
-  },
-  1_200_000,
-);
+  ['desktop', ['mounts and refusals', 'BuildKit', '`labrys clean`'], 'exhaustive'],
+];
+
+for (const [name, checks, ...tags] of PLATFORMS)
+  test
+    .skipIf(missing)
+    .concurrent(
+      unless(missing, `the platform ${name} passes the checks of ${checks.join(', ')}`),
+      { tags, timeout: 1_200_000 },
+      async () => {
+        using results = scratch();
+        chmodSync(results.path, 0o777);
+        await using place = await platforms[name].open(results.path);
+        for (const check of checks)
+          await expect(checkEngine(check, place, results.path)).resolves.toBeUndefined();
+      },
+    );
 
 test.skipIf(missing)(
   unless(missing, 'a directory that only the engine can see keeps its files in a test with disk faults'),

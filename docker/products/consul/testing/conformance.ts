@@ -18,18 +18,22 @@ export function consulConformance(runtime: Runtime, { thorough }: { readonly tho
   if (!thorough) return;
   testFailover(consul, 'stale');
 
-  test('a server that autopilot has removed is ready only when it can vote again', async () => {
-    const leader = consul.node((await consul.leader()).node);
-    const follower = consul.nodes.find((node) => node !== leader) as Node;
-    const voters = async (): Promise<number> => {
-      const reply = await fetch(`http://${leader.address('http')}/v1/operator/raft/configuration?stale`);
-      const { Servers } = (await reply.json()) as { Servers: { Voter: boolean }[] };
-      return Servers.filter(({ Voter }) => Voter).length;
-    };
-    await follower.pause();
-    await until(async () => (await voters()) === 2, 60);
-    await follower.resume();
-    await consul.waitUntilReady(follower);
-    expect(await voters()).toBe(3);
-  }, 150_000);
+  test(
+    'a server that autopilot has removed is ready only when it can vote again',
+    { tags: 'exhaustive', timeout: 150_000 },
+    async () => {
+      const leader = consul.node((await consul.leader()).node);
+      const follower = consul.nodes.find((node) => node !== leader) as Node;
+      const voters = async (): Promise<number> => {
+        const reply = await fetch(`http://${leader.address('http')}/v1/operator/raft/configuration?stale`);
+        const { Servers } = (await reply.json()) as { Servers: { Voter: boolean }[] };
+        return Servers.filter(({ Voter }) => Voter).length;
+      };
+      await follower.pause();
+      await until(async () => (await voters()) === 2, 60);
+      await follower.resume();
+      await consul.waitUntilReady(follower);
+      expect(await voters()).toBe(3);
+    },
+  );
 }
