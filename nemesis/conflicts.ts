@@ -59,20 +59,21 @@ const conflicts: Fault = {
           : []),
       ].join(', and ');
 
+    const speedUp = await delayReplies(context, service).catch(async (error: unknown) => {
+      await rival.close();
+      throw error;
+    });
     const end = time.now() + FIRST_CONFLICT_MS * 1e6;
     const failure = await competeUntil(
       () => hasEffect() || (time.now() >= end && total.rounds >= MIN_ROUNDS),
     );
     if (!hasEffect()) {
+      await speedUp();
       await rival.close();
       return nothing(
         `${service}: ${failure ?? 'no transaction of the application could be made to conflict'}`,
       );
     }
-    const speedUp = await delayReplies(context, service).catch(async (error: unknown) => {
-      await rival.close();
-      throw error;
-    });
     let isHealing = false;
     const competing = competeUntil(() => isHealing);
     return {

@@ -65,6 +65,9 @@ export const open: OpenRival = async (login, context) => {
   }
 };
 
+/** How often new rows are locked while the application's transactions gather, in milliseconds. */
+const RELOCK_MS = 30;
+
 /** A table, its database, and the columns of its primary key. All names are quoted. */
 interface Table {
   readonly name: string;
@@ -129,7 +132,7 @@ class MysqlRival implements Rival {
    * temporary table.
    */
   async compete(round: number): Promise<Conflicts> {
-    const session = this.#session;
+    const [session, { time }] = [this.#session, this.#context];
     await session.query(`USE ${this.#tables[0]?.db}`);
     await session.query(`CREATE TEMPORARY TABLE IF NOT EXISTS labrys_ballast (n INT) ENGINE = InnoDB`);
     // Even rounds lock scattered rows. Odd rounds lock one table with its gaps, which also stops inserts.
@@ -139,9 +142,13 @@ class MysqlRival implements Rival {
     const before = await this.#countDeadlocks();
     try {
       await session.query(`INSERT INTO labrys_ballast ${THOUSAND}`);
-      for (const table of whole ? [whole] : this.#tables.filter(({ key }) => key.length > 0))
-        await this.#lockRows(table, whole ? 'TRUE' : `CRC32(CONCAT(${round}, ${table.key.join()})) % 3 = 0`);
-      await this.#context.time.sleep(GATHER_MS);
+      // The locks are taken repeatedly, because an application often changes the rows that it has just inserted.
+      for (const end = time.now() + 2 * GATHER_MS * 1e6; time.now() < end; await time.sleep(RELOCK_MS))
+        for (const table of whole ? [whole] : this.#tables.filter(({ key }) => key.length > 0))
+          await this.#lockRows(
+            table,
+            whole ? 'TRUE' : `CRC32(CONCAT(${round}, ${table.key.join()})) % 3 = 0`,
+          );
       for (const table of this.#tables) await this.#lockRows(table, 'TRUE');
       return { refused: (await this.#countDeadlocks()) - before, rewritten: 0 };
     } catch (error) {
@@ -149,7 +156,7 @@ class MysqlRival implements Rival {
       throw error;
     } finally {
       await session.query('ROLLBACK');
-      await this.#context.time.sleep(GATHER_MS);
+      await time.sleep(GATHER_MS);
     }
   }
 
