@@ -412,11 +412,19 @@ function findingsOf(run: Evaluations, requires: Plan['requires']): Finding[] {
  * Checks that every action that had worked did so again in the end, through every replica. The final phase stops
  * calling an action either when it has recovered, or after a failed call when its time has run out.
  */
-function recoveryFinding(probes: readonly Operation[], noun: string, { hadFaults }: Evaluations): Finding {
+function recoveryFinding(
+  probes: readonly Operation[],
+  noun: string,
+  { hadFaults, actions }: Evaluations,
+): Finding {
   const series = [...Map.groupBy(probes, ({ input }) => JSON.stringify(input)).values()];
   const calls = series.find((all) => all.at(-1)?.outcome !== 'ok') ?? [];
   const { action, via, oldKey } = (calls[0]?.input ?? {}) as Partial<Probe>;
   const failed = calls.filter(({ outcome }) => outcome !== 'ok').length;
+  const last = actions.findLast(({ f, outcome, input }) => f === action && outcome === 'ok' && !input);
+  const isDead = last !== undefined && failed === calls.length && via === undefined;
+  const when =
+    oldKey !== undefined ? 'for other keys' : isDead ? `until ${moment(last.returnTime / 1e9)}` : 'before';
   const advice =
     noun === 'action' && calls.at(-1)?.outcome === 'fail'
       ? ' If such a refusal is a proper answer, as when a shop has sold out, make the action throw NotApplied.'
@@ -425,7 +433,7 @@ function recoveryFinding(probes: readonly Operation[], noun: string, { hadFaults
     `each ${noun} worked in the end`,
     action !== undefined &&
       `${action} no longer worked${via === undefined ? '' : ` through ${via}`}${oldKey === undefined ? '' : ` for ${oldKey}`} after the ${hadFaults ? 'faults' : 'load'} had ended`,
-    ` It had succeeded ${oldKey === undefined ? 'before' : 'for other keys'}, but now ${count(failed)} of ${plural(calls.length, 'call')} failed.${lastError(calls)}${advice}`,
+    ` It had succeeded ${when}, but now ${count(failed)} of ${plural(calls.length, 'call')} failed.${lastError(calls)}${advice}`,
   );
 }
 
