@@ -6,6 +6,8 @@ services:
     depends_on: [pool]
   pool:
     build:
+      # Any small directory will do, because the image copies no files.
+      context: ../../docker/products/postgresql
       dockerfile_inline: |
         FROM debian:bookworm-slim
         RUN apt-get update && apt-get install -y --no-install-recommends pgbouncer

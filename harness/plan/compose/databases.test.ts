@@ -30,6 +30,11 @@ test.for<[string, Record<string, ComposeService>, string[]]>([
     ['mysql://root:@db:3306/'],
   ],
   [
+    'an image of one’s own with the usual health check',
+    { db: { image: 'own', healthcheck: { test: ['CMD-SHELL', 'pg_isready -h 127.0.0.1'] } } },
+    ['postgresql://postgres:@db:5432/postgres'],
+  ],
+  [
     'a URL that names a driver and the container',
     {
       api: api({ URL: 'postgresql+asyncpg://ada:p@store:5433/shop' }),

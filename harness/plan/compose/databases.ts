@@ -19,6 +19,12 @@ const SERVER_NAMES: Readonly<Record<DatabaseProduct, RegExp>> = {
   mysql: /^(mysqld?|mariadbd?|percona|percona-server)(-server)?$/,
   mongodb: /^(mongo|mongod|mongodb|percona-server-mongodb)(-|$)/,
 };
+/** Matches the programs with which each product's health is usually checked. */
+const HEALTH_CHECKS: Readonly<Record<DatabaseProduct, RegExp>> = {
+  postgresql: /\bpg_isready\b/,
+  mysql: /\b(mysqladmin|mariadb-admin)\b/,
+  mongodb: /\bmongosh\b/,
+};
 /** Matches the images of poolers and tools, which may have the name, the port or the variables of a server. */
 const NO_SERVER = /bouncer|pgpool|pgcat|proxy|router|exporter|admin|express|backup/;
 
@@ -46,7 +52,7 @@ const ACCOUNTS: Readonly<Record<DatabaseProduct, (env: Variables) => readonly Ac
 
 /**
  * Returns a URL for each account with which Labrys may be able to log in to a database. A service is a database if its
- * image, its program or its port says so, or if another service has its URL. The accounts come from the variables of
+ * image, its program, its port or its health check says so, or if another service has its URL. The accounts come from the variables of
  * the database itself, and from these URLs.
  */
 export function databasesIn(model: Model): readonly string[] {
@@ -86,6 +92,7 @@ function productOf(service: ComposeService, [program = '']: readonly string[]): 
   const names = [service.image ?? '', program].map(baseName);
   return (
     products.find((one) => names.some((name) => SERVER_NAMES[one].test(name))) ??
-    products.find((one) => listensAt(service).includes(STANDARD_PORTS[one]))
+    products.find((one) => listensAt(service).includes(STANDARD_PORTS[one])) ??
+    products.find((one) => HEALTH_CHECKS[one].test(service.healthcheck?.test?.join(' ') ?? ''))
   );
 }
