@@ -70,6 +70,7 @@ const tracker = application({
   },
   after: { comment: 'open', close: 'open' },
   invariants: {
+    // Gitea 1.25.5 violates this if a query fails at the wrong moment. It then responds with an empty issue.
     'an issue keeps its number and what was done to it': {
       forEachKey: true,
       async always(context) {
