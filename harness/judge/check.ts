@@ -4,7 +4,12 @@ import { processorTime } from 'knossos-js/results';
 import type { AnyWorkload } from '../workload.ts';
 import { anomalySentence } from './anomaly-sentence.ts';
 import { checkedOf, type Checked } from './checked.ts';
-import { annotationsNamed, type Annotation, type ReadHistory } from '../record/annotations.ts';
+import {
+  annotationsNamed,
+  phaseAnnotation,
+  type Annotation,
+  type ReadHistory,
+} from '../record/annotations.ts';
 import { disturbancesIn } from './explanations.ts';
 import { describeOverload, overloadIn } from './overload.ts';
 import { checkProperties } from './properties.ts';
@@ -92,6 +97,9 @@ export async function firstViolation(
   budget: CheckBudget,
 ): Promise<string | undefined> {
   const { workload, options, models } = subject;
+  // The final phase of such a workload is itself the check. It may repeat a script that has failed, and it counts the
+  // affected keys.
+  if (workload.hasProperties && phaseAnnotation(soFar.annotations, 'final')) return undefined;
   const violated = checkProperties(soFar.history, soFar.annotations)?.checked?.shown;
   if (violated) return violated.anomaly.explanation;
   for (const [checker, { name, isSafety }] of workload.checkers(options, models).entries()) {

@@ -5,6 +5,7 @@ import type { SwarmOutcome } from '../plan/swarm/outcome.ts';
 import { modelsOf } from '../record/plan-models.ts';
 import type { Plan } from '../record/plan.ts';
 import { concerns } from '../report/trend/signature.ts';
+import { COMMANDS } from '../workload.ts';
 import type { Judged } from './check-run.ts';
 import { recordTest } from './record-test.ts';
 import type { EngineOptions, Observer } from './run-test.ts';
@@ -65,7 +66,10 @@ export function stoppingEarly(test: PreparedTest, command: string, known: readon
   if (plan.stopOnViolation !== undefined || runtime.traits.hasVirtualTime || plan.runtime === 'vm')
     return test;
   const checkers = workload.checkers(plan.workload.options, modelsOf(plan, workload));
+  // The failure of a script is not certain until it is known whether a fault was beginning at that time.
+  const hasInvariants = workload.hasProperties === true && workload.name !== COMMANDS;
   const stops =
-    checkers.some(({ isSafety }) => isSafety) && !known.some((one) => concerns(one, plan, command));
+    (hasInvariants || checkers.some(({ isSafety }) => isSafety)) &&
+    !known.some((one) => concerns(one, plan, command));
   return stops ? { ...test, plan: { ...plan, stopOnViolation: true } } : test;
 }

@@ -7,6 +7,7 @@ import type { TestOptions } from '../../plan/test-options.ts';
 import { recordedFaults } from '../../record/recorded-faults.ts';
 import { verdictBlock } from '../../report/terminal.ts';
 import { runTest } from '../../run/run-test.ts';
+import { stoppingEarly } from '../../run/swarm-part.ts';
 
 // These tests are CPU-bound, so they take a long time on a busy machine.
 vi.setConfig({ testTimeout: 600_000 });
@@ -119,6 +120,11 @@ test('a test of the default length goes on until each service has been killed an
     new Set(['kill api', 'kill payments', 'lost-reply api,payments', 'lost-request api,payments']),
   );
   expect(result.verdict, result.sentence).toBe('pass');
+});
+
+test('a swarm on real nodes stops at the first violation of an invariant', async () => {
+  const prepared = await prepare(SHOP, { runtime: 'local', workload: 'orders', nemesis: 'kill', seed: 1 });
+  expect(stoppingEarly(prepared, '', []).plan.stopOnViolation).toBe(true);
 });
 
 test('an action that comes after another always finds its result, and the report shows each request with its node', async () => {
