@@ -9,6 +9,7 @@
  * A rare path of the system is recorded like a `sometimes` assertion, with one annotation for all the log lines that
  * showed it.
  */
+import { isNoAnswer } from '../support/error-kinds.ts';
 import { punctuateForeign } from '../support/foreign-sentence.ts';
 import type { Anomaly, History, Key, Operation, Verdict } from 'knossos-js';
 import {
@@ -464,7 +465,8 @@ function whyUnchecked(open: Tally | undefined, run: Evaluations): string | false
 
 function lastError(operations: readonly Operation[]): string {
   const error = operations.at(-1)?.error;
-  return error === undefined ? '' : ` The last error was “${error}”.`;
+  if (error === undefined) return '';
+  return ` The last error was “${error}”.${isNoAnswer(error) ? ' If it needs more time, raise --deadline.' : ''}`;
 }
 
 const finding = (

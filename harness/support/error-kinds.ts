@@ -25,12 +25,15 @@ export const kindOfError = (message: string): string =>
  * explain these.
  */
 const DAMAGE =
-  /corrupt|\bXX00[12]\b|missing chunk|invalid page|image is malformed|is not a database|\bread only \d+ of \d+ bytes|\b(checksum|crc\d*)\b.*\b(mismatch|fail|error|invalid|wrong|does not match)|\b(bad|invalid|wrong|incorrect) (checksum|crc)|\btorn (page|write|record|row)|\bdamaged\b|\bdata loss\b/i;
+  /(?<!\b(0|no) )corrupt|\bXX00[12]\b|missing chunk|invalid page|image is malformed|is not a database|\bread only \d+ of \d+ bytes|\b(checksum|crc\d*)\b.*\b(mismatch|fail|error|invalid|wrong|does not match)|\b(bad|invalid|wrong|incorrect) (checksum|crc)|\btorn (page|write|record|row)|\bdamaged\b|\bdata loss\b/i;
 
 /** Returns whether an error message speaks of damaged data, such as a wrong checksum. */
-export const soundsLikeDamage = (message: string): boolean => DAMAGE.test(message.slice(0, MAX_SEARCHED));
+export const soundsLikeDamage = (message: string): boolean =>
+  DAMAGE.test(message.slice(0, MAX_SEARCHED).replaceAll(REQUEST, ''));
 
 const MAX_SEARCHED = 1000;
+/** Matches the HTTP request that a message quotes, whose path says nothing about the error. */
+const REQUEST = /\b(GET|HEAD|OPTIONS|POST|PUT|PATCH|DELETE) \S*\/\S*/g;
 
 /**
  * The HTTP statuses that a healthy system returns from time to time: a conflict, a failed precondition, a lock or a

@@ -163,6 +163,13 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     says: /an order that failed does not exist/,
   },
   {
+    behavior: 'rots',
+    workload: 'carts',
+    about: 'Every fourth order reports a corrupt index, and the action repeats it successfully.',
+    verdict: 'undecided',
+    says: /the index is corrupt/,
+  },
+  {
     behavior: 'no-route',
     workload: 'totals',
     about: 'Every order gets 404, and the action ignores the response.',
@@ -296,6 +303,12 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     workload: 'refusals',
     about: 'A link to the database stalls.',
     faults: STALL,
+    verdict: 'pass',
+  },
+  {
+    behavior: 'plain',
+    workload: 'carts',
+    about: 'An action returns an object that later calls change, and an invariant changes its copy too.',
     verdict: 'pass',
   },
   rests(409),

@@ -310,6 +310,7 @@ export async function resultOfAction(
     if (refusal !== undefined) throw refused(refusal);
     throw isGarbage(error, exchanges) ? unparsable(error, exchanges) : error;
   }
+  if (exchanges.damage !== undefined) throw exchanges.damage;
   if (exchanges.refusal !== undefined) throw refused(exchanges.refusal);
   const { failedWrite } = exchanges;
   if (failedWrite !== undefined)
@@ -386,7 +387,8 @@ export async function evaluation(
   }
   // A request failed, even if the user's check caught the error. The check did not receive the data that it requested, so
   // its conclusion cannot be trusted.
-  const { failure } = exchanges;
+  const { failure, damage } = exchanges;
+  if (damage !== undefined) throw damage;
   if (failure instanceof StatusError && isRoutine(failure.status)) throw new NotApplied(failure.message);
   if (failure !== undefined) throw failure as Error;
   if (problem === '') return true;
@@ -444,6 +446,17 @@ function describeAssertion({
 
 const shown = (value: unknown): string => quote(inspect(value, { depth: 4, breakLength: Infinity }));
 
+/** Copies arrays and plain objects deeply. Instances of classes, such as a driver's ids, are shared. */
+function copyOf(value: unknown, copies = new Map<unknown, unknown>()): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  if (copies.has(value)) return copies.get(value);
+  if (!Array.isArray(value) && Object.getPrototypeOf(value) !== Object.prototype) return value;
+  const copy = (Array.isArray(value) ? [...(value as unknown[])] : { ...value }) as Record<string, unknown>;
+  copies.set(value, copy);
+  for (const [name, part] of Object.entries(copy)) copy[name] = copyOf(part, copies);
+  return copy;
+}
+
 interface LoggedCall {
   readonly unknown: ActionCall;
   /**
@@ -478,7 +491,18 @@ export class CallLog {
     ofKey.push(logged);
     this.#byKey.set(key, ofKey);
     return (outcome, result) => {
-      logged.ended = { call: { action, key, outcome, result, requests }, position: this.#ended++ };
+      // Neither the action nor a reader may change the result afterward.
+      const kept = copyOf(result);
+      const call = {
+        action,
+        key,
+        outcome,
+        requests,
+        get result() {
+          return copyOf(kept);
+        },
+      };
+      logged.ended = { call, position: this.#ended++ };
     };
   }
 

@@ -1,6 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { subscribe } from 'node:diagnostics_channel';
 import { ExpectedError } from '../../errors.ts';
+import { soundsLikeDamage } from '../../support/error-kinds.ts';
 import type { SentRequest } from './types.ts';
 
 /**
@@ -57,6 +58,8 @@ export class Exchanges {
   lastStatus: number | undefined;
   /** The statuses of all responses, except those that ask the client to try again later. */
   readonly statuses = new Set<number>();
+  /** The first error response that speaks of damaged data. A successful retry does not make up for it. */
+  damage: StatusError | undefined;
   /** False as long as it is certain that the call has not changed anything. */
   mayHaveWritten = false;
   /** The writes that have been sent and have not ended yet. They may still take effect. */
@@ -95,6 +98,8 @@ export class Exchanges {
     const id = identityOf(request);
     this.note(answer);
     this.lastStatus = status;
+    if (isNoAnswer(request, status) && soundsLikeDamage(answer))
+      this.damage ??= new StatusError(answer, status);
     if (isNoAnswer(request, status))
       this.#unanswered.set(id, { error: new StatusError(answer, status), isWrite: !isRead(request) });
     else {
@@ -118,6 +123,7 @@ export class Exchanges {
   /** Records that a request ended with an error that the function had to handle. */
   failed(request: Request, error: unknown): void {
     this.#unanswered.set(identityOf(request), { error, isWrite: !isRead(request) });
+    if (error instanceof StatusError && soundsLikeDamage(error.message)) this.damage ??= error;
     this.mayHaveWritten ||= !isRead(request);
     this.#refusal = undefined;
   }

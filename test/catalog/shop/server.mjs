@@ -69,6 +69,7 @@ function api() {
     if (behavior === 'one-has-no-route' && name === 'api2') return [404, 'no such route'];
     if (behavior === 'sheds-load' && writes % 4 === 0) return [503, 'the shop is shedding load'];
     if (behavior === 'one-is-locked' && name === 'api2') return [409, 'the table is locked'];
+    if (behavior === 'rots' && writes % 4 === 0) return [500, 'the index is corrupt'];
     if (behavior === 'no-route') return [404, 'no such route'];
     if (behavior === 'loses-sessions' && writes % 5 === 0) return [401, 'who are you?'];
     if (behavior === 'keys-in-memory')

@@ -227,6 +227,21 @@ export default defineSystem({
         },
       },
     }),
+    application({
+      name: 'carts',
+      actions: {
+        async order(context) {
+          await order(context).catch(() => order(context));
+          return Object.assign((context.session['cart'] ??= {}), { keys: [context.key] });
+        },
+      },
+      invariants: {
+        'the result of an order has its key': {
+          forEachKey: true,
+          always: ({ key, earlier }) => !earlier['order'] || earlier['order'].keys.pop() === key,
+        },
+      },
+    }),
     // The name of a workload has no meaning, even if it is the one that tests with scripts have.
     application({
       name: 'commands',
