@@ -34,6 +34,7 @@ export async function verifyStoredData(request: DriveRequest): Promise<void> {
   const { system, cluster, settings, workload, time, signal, recorder } = request;
   if (system.verify === undefined || damagesFiles(request)) return;
   const end = time.now() + VERIFY_MS * 1e6;
+  let earlier: unknown;
   while (!signal.aborted) {
     try {
       const checked = await withTimeout(
@@ -47,10 +48,12 @@ export async function verifyStoredData(request: DriveRequest): Promise<void> {
       return;
     } catch (error) {
       if (signal.aborted || recordWrongData(request, error, 'after the final reads')) return;
+      // The last attempt may have had too little time, so the error of the one before says more.
       if (time.now() + RETRY_MS * 1e6 >= end)
         return void recorder.annotate('checked', CHECK, {
-          details: { reason: `the stored data could not be checked: ${messageOf(error)}` },
+          details: { reason: `the stored data could not be checked: ${messageOf(earlier ?? error)}` },
         });
+      earlier = error;
     }
     await time.sleep(RETRY_MS, signal).catch(() => {});
   }

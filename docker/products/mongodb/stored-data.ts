@@ -103,8 +103,13 @@ const changeSlice = (client: MongoClient, slice: number): Promise<void> =>
     if (added.length > 0) await collection.insertMany(added, { session });
   });
 
-async function checkBallast(db: Db, session: ClientSession): Promise<void> {
-  const versions = await db.collection<Version>(VERSIONS).find({}, { session }).toArray();
+/**
+ * During faults, this needs the snapshot of a transaction. The final check omits the session, because a server may limit
+ * transactions to two seconds. It then throws an ordinary error if a slice changes meanwhile.
+ */
+async function checkBallast(db: Db, session?: ClientSession): Promise<void> {
+  const readVersions = () => db.collection<Version>(VERSIONS).find({}, { session }).sort('_id').toArray();
+  const versions = await readVersions();
   const name = versions[0]?.collection;
   if (name === undefined) return;
   const stages = [
@@ -115,6 +120,8 @@ async function checkBallast(db: Db, session: ClientSession): Promise<void> {
     .collection(name)
     .aggregate<{ _id: string; count: number; sum: number }>(stages, { session })
     .toArray();
+  if (JSON.stringify(await readVersions()) !== JSON.stringify(versions))
+    throw new Error('the filler documents changed while they were being counted');
   requireSlices(
     name,
     new Map(versions.map(({ _id, version }) => [_id, version])),
@@ -177,7 +184,7 @@ export async function verify(
     if (all === earlier) throw new Violation(`the members disagree about the hash of ${name}: ${all}`);
     earlier = all;
   }
-  await withClient(primary, context, MAINTENANCE_TIMEOUT_MS, (client) => inTransaction(client, checkBallast));
+  await on(primary, checkBallast);
   for (const node of nodes)
     await on(node, async (db) => {
       if (!(await db.listCollections({ name }).hasNext())) return;
