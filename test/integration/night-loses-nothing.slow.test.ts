@@ -167,7 +167,7 @@ const setUp = (path: string): void => writeFileSync(join(path, 'lonely.mjs'), LO
 describe('a nightly run never loses a violation', () => {
   test(
     'killed at any moment: the next one reports what it has found',
-    { tags: 'exhaustive' },
+    { tags: 'exhaustive', timeout: 300_000 },
     async () => {
       using folder = scratch();
       const { path } = folder;
@@ -205,7 +205,6 @@ describe('a nightly run never loses a violation', () => {
       expect(found, last.stderr).toEqual(all(found['result.json'] ?? []));
       expect(last.code).toBe(1);
     },
-    300_000,
   );
 
   test(
