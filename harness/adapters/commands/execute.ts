@@ -1,4 +1,5 @@
 import { addAbortListener } from 'node:events';
+import { stripVTControlCharacters } from 'node:util';
 import type { ExitStatus, StartedProgram } from '../../runtime.ts';
 import { ROUTINE_STATUSES } from '../../support/error-kinds.ts';
 import { errorLine } from '../../support/inspect-error.ts';
@@ -32,7 +33,7 @@ interface Chunk {
 }
 
 const linesOf = (chunks: readonly Chunk[]): string[] =>
-  String(Buffer.concat(chunks.map(({ data }) => data)))
+  stripVTControlCharacters(String(Buffer.concat(chunks.map(({ data }) => data))))
     .split('\n')
     .filter((line) => line.trim() !== '')
     .slice(-SEARCHED_LINES);
@@ -77,7 +78,7 @@ export async function untilEnded(
 
 /** Matches the errors of a shell, which goes on after most of them. A check that has skipped a step may exit with 0. */
 const SHELL_ERROR =
-  /^\S+: (line )?\d+: .*(: (command )?not found|unbound variable|parameter not set|[Ss]yntax error|[Bb]ad substitution|unexpected (EOF|operator)|Permission denied|Illegal (number|option)|(operator|expression) expected)/;
+  /^\S+: (line )?\d+: .*(: (command )?not found|unbound variable|parameter not set|[Ss]yntax error|[Bb]ad substitution|unexpected (EOF|operator)|Permission denied|No such file|Illegal (number|option)|(operator|expression) expected)/;
 /**
  * Matches the error messages of interpreters and container engines that indicate a broken program, such as a script
  * with a syntax error. The exit code of such a program says nothing about the system under test.
@@ -102,6 +103,7 @@ const UNREACHABLE = new RegExp(
     /could not resolve host|failed to connect|no route to host|closed (the )?connection|socket hang up|other side closed/,
     /\bcurl: \((6|7|18|28|52|55|56)\)|read timed out/,
     new RegExp(`(${BEFORE_STATUS}) ?(5\\d\\d|408|${ROUTINE_STATUS})\\b`),
+    /\b(HTTP|got|returned|answered|code) (429|50[234])\b/,
     /\b5\d\d Server Error|service unavailable|bad gateway|gateway time-?out|too many requests/,
   ]
     .map(({ source }) => source)
