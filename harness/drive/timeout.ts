@@ -38,14 +38,25 @@ export function withTimeout<T>(
 
 /**
  * Returns the message of an error. The error code of its cause is appended if the message omits it, as the errors from
- * `fetch` do. So is the message of a cause that reports damaged data.
+ * `fetch` do. So is any code or message among its causes that reports damaged data.
  */
 export function messageOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  const { code, message } = Object(error.cause) as Partial<NodeJS.ErrnoException>;
-  if (typeof message === 'string' && soundsLikeDamage(message) && !soundsLikeDamage(error.message))
-    return `${error.message}: ${message}`;
+  const damage = textsOf(error).find(soundsLikeDamage);
+  if (damage !== undefined && damage !== error.message) return `${error.message}: ${damage}`;
+  const { code } = Object(error.cause) as Partial<NodeJS.ErrnoException>;
   return code === undefined || error.message.includes(code) ? error.message : `${error.message}, ${code}`;
+}
+
+/** Returns the messages and codes of an error, and of the errors that it wraps, down to a depth of three. */
+function textsOf(error: unknown, depth = 0): string[] {
+  if (typeof error !== 'object' || error === null || depth > 3) return [];
+  const { message, code, cause, errors } = error as Record<string, unknown>;
+  const wrapped = [cause, ...(Array.isArray(errors) ? (errors as unknown[]).slice(0, 10) : [])];
+  return [
+    ...[message, code].filter((text) => typeof text === 'string'),
+    ...wrapped.flatMap((one) => textsOf(one, depth + 1)),
+  ];
 }
 
 /**

@@ -4,6 +4,7 @@ import { soundsLikeDamage } from './error-kinds.ts';
 test.for<[string, boolean]>([
   ['POST api/orders/k9 returned 500 the index is corrupt', true],
   ['POST api/checksum/k9 returned 500 {"error":"connect ECONNREFUSED"}', false],
+  [`${'x'.repeat(3000)}: the index is corrupt`, true],
   ['starting up, 0 corrupt pages so far', false],
   ['starting up, 10 corrupt pages so far', true],
 ])('whether “%s” speaks of damaged data: %s', ([message, expected]) => {

@@ -29,8 +29,11 @@ const DAMAGE =
 
 /** Returns whether an error message speaks of damaged data, such as a wrong checksum. */
 export const soundsLikeDamage = (message: string): boolean =>
-  DAMAGE.test(message.slice(0, MAX_SEARCHED).replaceAll(REQUEST, ''));
+  [message.slice(0, MAX_SEARCHED), message.slice(MAX_SEARCHED).slice(-MAX_SEARCHED)].some((part) =>
+    DAMAGE.test(part.replaceAll(REQUEST, '')),
+  );
 
+/** This many characters are searched at each end of a message, because a long statement may precede the reason. */
 const MAX_SEARCHED = 1000;
 /** Matches the HTTP request that a message quotes, whose path says nothing about the error. */
 const REQUEST = /\b(GET|HEAD|OPTIONS|POST|PUT|PATCH|DELETE) \S*\/\S*/g;
