@@ -170,6 +170,13 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     says: /the index is corrupt/,
   },
   {
+    behavior: 'plain',
+    workload: 'placeholders',
+    about: 'The only request of an action always gets 500, and the action returns a placeholder.',
+    verdict: 'undecided',
+    says: /view never succeeded/,
+  },
+  {
     behavior: 'no-route',
     workload: 'totals',
     about: 'Every order gets 404, and the action ignores the response.',

@@ -312,9 +312,9 @@ export async function resultOfAction(
   }
   if (exchanges.damage !== undefined) throw exchanges.damage;
   if (exchanges.refusal !== undefined) throw refused(exchanges.refusal);
-  const { failedWrite } = exchanges;
-  if (failedWrite !== undefined)
-    throw failedWrite instanceof StatusError ? refused(failedWrite) : (failedWrite as Error);
+  // An action may do without one of its reads, but it has not worked if none of its requests was answered.
+  const failed = exchanges.statuses.size === 0 ? exchanges.failure : exchanges.failedWrite;
+  if (failed !== undefined) throw failed instanceof StatusError ? refused(failed) : (failed as Error);
   if (!(result instanceof Response)) return result;
   const { status } = result;
   if (isRefusal(status))
@@ -446,10 +446,14 @@ function describeAssertion({
 
 const shown = (value: unknown): string => quote(inspect(value, { depth: 4, breakLength: Infinity }));
 
-/** Copies arrays and plain objects deeply. Instances of classes, such as a driver's ids, are shared. */
+/** Copies collections and plain objects deeply. Instances of other classes, such as a driver's ids, are shared. */
 function copyOf(value: unknown, copies = new Map<unknown, unknown>()): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (copies.has(value)) return copies.get(value);
+  // A collection that contains itself shares that reference.
+  copies.set(value, value);
+  if (value instanceof Set) return new Set(copyOf([...value], copies) as unknown[]);
+  if (value instanceof Map) return new Map(copyOf([...value], copies) as [unknown, unknown][]);
   if (!Array.isArray(value) && Object.getPrototypeOf(value) !== Object.prototype) return value;
   const copy = (Array.isArray(value) ? [...(value as unknown[])] : { ...value }) as Record<string, unknown>;
   copies.set(value, copy);
@@ -485,7 +489,16 @@ export class CallLog {
     key: Key,
     requests: readonly SentRequest[] = [],
   ): (outcome: 'ok' | 'fail', result?: unknown) => void {
-    const logged: LoggedCall = { unknown: { action, key, outcome: 'unknown', requests } };
+    const logged: LoggedCall = {
+      unknown: {
+        action,
+        key,
+        outcome: 'unknown',
+        get requests() {
+          return [...requests];
+        },
+      },
+    };
     this.#all.push(logged);
     const ofKey = this.#byKey.get(key) ?? [];
     ofKey.push(logged);
@@ -497,7 +510,9 @@ export class CallLog {
         action,
         key,
         outcome,
-        requests,
+        get requests() {
+          return [...requests];
+        },
         get result() {
           return copyOf(kept);
         },

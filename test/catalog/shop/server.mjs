@@ -128,6 +128,7 @@ function api() {
     if (resource === 'reservations') return [409, 'it is reserved already'];
     if (resource === 'count')
       return behavior === 'one-miscounts' && name === 'api2' ? [200, 0] : await ask('count');
+    if (resource === 'reviews') return [500, 'the reviews are broken'];
     if (resource === 'offers') return [429, 'slow down'];
     if (
       resource === 'payments' &&

@@ -242,6 +242,11 @@ export default defineSystem({
         },
       },
     }),
+    application({
+      name: 'placeholders',
+      actions: { order, view: (context) => send('GET', 'reviews')(context).catch(() => 'no reviews') },
+      invariants: charged,
+    }),
     // The name of a workload has no meaning, even if it is the one that tests with scripts have.
     application({
       name: 'commands',
