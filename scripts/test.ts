@@ -1,7 +1,7 @@
 /**
  * Runs the tests.
  *
- *     npm test                      types, formatting, one run on real nodes and the unit tests
+ *     npm test                      one run on real nodes and the unit tests
  *     npm test -- all               all parts, as CI does
  *     npm test -- all exhaustive    all parts, including the long tests that have the tag `exhaustive`
  *     npm test -- unit docker       some parts
@@ -44,7 +44,7 @@ const inNamespaces = canEnter ? [process.execPath, ...inside] : [];
 const hasCluster = Boolean(process.env['KUBECONFIG'] || process.env['LABRYS_TEST_CLUSTER']);
 const isExhaustive = process.argv.includes('exhaustive');
 const given = process.argv.slice(2).filter((word) => word !== 'exhaustive');
-const asked = given.length > 0 ? given : ['types', 'format', 'smoke', 'unit'];
+const asked = given.length > 0 ? given : ['smoke', 'unit'];
 /** The percentage of their usual cases that the property tests try, if they observe `FC_RUNS`. */
 const percentOfCases = given.length > 0 || isExhaustive ? '30' : '10';
 const isAll = asked.includes('all');
