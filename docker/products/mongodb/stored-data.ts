@@ -104,8 +104,9 @@ const changeSlice = (client: MongoClient, slice: number): Promise<void> =>
   });
 
 /**
- * During faults, this needs the snapshot of a transaction. The final check omits the session, because a server may limit
- * transactions to two seconds. It then throws an ordinary error if a slice changes meanwhile.
+ * Throws a `Violation` if the filler documents do not match the versions of their slices. During faults, the check must
+ * run in a transaction. The final check omits the session, because a server may limit transactions to two seconds.
+ * Without a session, this function throws an ordinary error if a slice changes during the check.
  */
 async function checkBallast(db: Db, session?: ClientSession): Promise<void> {
   const readVersions = () => db.collection<Version>(VERSIONS).find({}, { session }).sort('_id').toArray();

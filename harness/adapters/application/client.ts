@@ -101,6 +101,7 @@ export async function startApplication(
       replicas.count(routes.chosen, 'accepted');
       return result;
     } catch (error) {
+      // The duplicate of a successful call only shows whether the application accepts duplicates, so it may fail.
       if (
         probe?.oldKey !== undefined &&
         (Object.hasOwn(earlier, action) || !isStuck(error, exchanges, probe))
@@ -260,7 +261,7 @@ const hasSeenWrongData = (error: unknown, { lastStatus }: Exchanges): error is E
   !isNotApplied(error) &&
   !isMistake(error);
 
-/** Returns whether a failed assertion objects to the status of a response that was a real answer, such as 404. */
+/** Returns whether an assertion failed because of a definite response status, such as 404. */
 const isAboutAnswer = (error: unknown, { statuses }: Exchanges): error is AssertionError =>
   isFailedAssertion(error) && statuses.has(error.actual as number) && !isRoutine(error.actual as number);
 
@@ -312,7 +313,7 @@ export async function resultOfAction(
   }
   if (exchanges.damage !== undefined) throw exchanges.damage;
   if (exchanges.refusal !== undefined) throw refused(exchanges.refusal);
-  // An action may do without one of its reads, but it has not worked if none of its requests was answered.
+  // An action may ignore a failed read, but it has not succeeded if none of its requests was answered.
   const failed = exchanges.statuses.size === 0 ? exchanges.failure : exchanges.failedWrite;
   if (failed !== undefined) throw failed instanceof StatusError ? refused(failed) : (failed as Error);
   if (!(result instanceof Response)) return result;

@@ -98,10 +98,7 @@ export class Exchanges {
     const id = identityOf(request);
     this.note(answer);
     this.lastStatus = status;
-    if (isNoAnswer(request, status) && soundsLikeDamage(answer))
-      this.damage ??= new StatusError(answer, status);
-    if (isNoAnswer(request, status))
-      this.#unanswered.set(id, { error: new StatusError(answer, status), isWrite: !isRead(request) });
+    if (isNoAnswer(request, status)) this.#markUnanswered(id, request, new StatusError(answer, status));
     else {
       this.statuses.add(status);
       if (this.#unanswered.delete(id)) this.hasRetried = true;
@@ -122,10 +119,14 @@ export class Exchanges {
 
   /** Records that a request ended with an error that the function had to handle. */
   failed(request: Request, error: unknown): void {
-    this.#unanswered.set(identityOf(request), { error, isWrite: !isRead(request) });
-    if (error instanceof StatusError && soundsLikeDamage(error.message)) this.damage ??= error;
+    this.#markUnanswered(identityOf(request), request, error);
     this.mayHaveWritten ||= !isRead(request);
     this.#refusal = undefined;
+  }
+
+  #markUnanswered(id: string | symbol, request: Request, error: unknown): void {
+    this.#unanswered.set(id, { error, isWrite: !isRead(request) });
+    if (error instanceof StatusError && soundsLikeDamage(error.message)) this.damage ??= error;
   }
 
   /** Returns the promise of a request, and remembers it for {@link untilAllEnded}. */
