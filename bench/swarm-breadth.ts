@@ -1,85 +1,110 @@
 /**
- * Compares the tests that the current swarm generates with those of an earlier version: `npm run bench -- swarm-breadth
- * [SERVER] [SECONDS] [COMMIT] [OPTION...]`. SERVER is a directory in bench/, by default `quorum-store`. For each of
- * its seeded bugs, the benchmark measures whether the tests find the bug within SECONDS of CPU time.
+ * Measures what each part of a simulated swarm contributes, by comparing the whole swarm with itself minus one part:
+ * `npm run bench -- swarm-breadth [SECONDS] [SEEDS] [SERVER...]`. Each search gets SECONDS of CPU time to find one
+ * planted bug. SEEDS is a list such as `1,2,3`, and each SERVER is a directory in bench/.
  *
- * The options are passed to `labrys test`, as in `--seed 2`. All tests run on the current version and in reused
- * threads, so only the choice of tests differs.
+ * Simulated tests are deterministic, so a test that several variants of the swarm have in common runs only once, and
+ * each variant is charged for it.
  */
-import { execFileSync } from 'node:child_process';
-import { cpSync } from 'node:fs';
 import { join } from 'node:path';
-import type { System } from '../harness/system.ts';
-import { parseTest } from '../harness/plan/command-line.ts';
-import { prepare } from '../harness/plan/prepare.ts';
+import { prepare, type PreparedTest } from '../harness/plan/prepare.ts';
+import { divideSwarm } from '../harness/plan/swarm/divide.ts';
+import { programs } from '../harness/plan/swarm/kinds.ts';
+import { roleOf } from '../harness/plan/swarm/role.ts';
+import type { TestOptions } from '../harness/plan/test-options.ts';
+import { Triggers } from '../harness/drive/triggers.ts';
 import { runTest } from '../harness/run/run-test.ts';
 import { withReusedThreads } from '../harness/run/thread-policy.ts';
-import { argumentsOf } from '../harness/support/shell-words.ts';
-import { checkOut } from '../test/earlier.ts';
+import type { System } from '../harness/system.ts';
 
-const [server = 'quorum-store', seconds = '180', commit = '00e223c5', ...more] = process.argv.slice(2);
-const root = join(import.meta.dirname, '..');
-const SYSTEM = `./bench/${server}/system.ts`;
-const { default: store } = (await import(join(root, SYSTEM))) as { default: System };
+const SERVERS = [
+  'chain-store',
+  'paxos-registers',
+  'primary-store',
+  'quorum-store',
+  'replicated-kv',
+  'two-phase-lists',
+];
 
-/** Generates a swarm with the given checkout of Labrys, and returns the command lines of the swarm's first tests. */
-function commandsOf(checkout: string): readonly string[] {
-  const { options } = parseTest([SYSTEM, '--runtime', 'sim', '--nemesis', 'swarm', '--seed', '1', ...more]);
-  const script = `
-    const { divideSwarm } = await import('./harness/plan/swarm/divide.ts').catch(() =>
-      import('./harness/plan/divide-swarm.ts'),
-    );
-    const { prepare } = await import('./harness/plan/prepare.ts');
-    for (const options of divideSwarm(${JSON.stringify(options)}).slice(0, ${Number(seconds)}))
-      console.log((await prepare('${SYSTEM}', options)).plan.reproduce);`;
-  const words = ['--conditions=@labrys/source', '--input-type=module', '--eval', script];
-  return execFileSync(process.execPath, words, { cwd: checkout, encoding: 'utf8' }).trim().split('\n');
+/** A variant of the swarm. It skips some tests, and their time goes to the tests that follow. */
+interface Variant {
+  readonly skips?: (test: TestOptions, prepared: PreparedTest) => boolean;
+  readonly hidesHub?: true;
 }
 
-/**
- * Runs tests until one finds a violation or the time is up. Returns which test found the violation, and how many
- * seconds of CPU time the search took.
- */
-async function search(commands: readonly string[], bug?: string, maxSeconds = Infinity) {
+const VARIANTS: Readonly<Record<string, Variant>> = {
+  'the whole swarm': {},
+  'without recovery-drill': { skips: (_, { faults }) => faults.has('recovery-drill') },
+  'without compaction-drill': { skips: (_, { faults }) => faults.has('compaction-drill') },
+  'without the hub': { hidesHub: true },
+  'without the opening': { skips: ({ position }) => (position?.number ?? 0) < programs.opening.length },
+  'without heavy tests': { skips: ({ seed = 0, position }) => roleOf(programs, seed, position).isHeavy === true },
+};
+
+const [seconds = '40', seeds = '1,2,3', ...named] = process.argv.slice(2);
+
+const hub = { isHidden: false, wasUsed: false };
+const { hub: hubOf } = Triggers.prototype;
+Triggers.prototype.hub = function () {
+  const node = hub.isHidden ? undefined : hubOf.call(this);
+  hub.wasUsed ||= node !== undefined;
+  return node;
+};
+
+/** Runs one test. Returns whether it found a violation, its CPU time in seconds, and whether the hub affected it. */
+async function attempt(prepared: PreparedTest, hidesHub = false) {
+  Object.assign(hub, { isHidden: hidesHub, wasUsed: false });
   const before = process.cpuUsage();
-  for (const [index, command] of commands.entries()) {
-    const { options } = parseTest(argumentsOf(command).slice(3));
-    const prepared = await prepare(join(root, SYSTEM), { ...options, bug });
-    const { result } = await runTest(prepared, { needsMap: false, environment: withReusedThreads(prepared) });
-    const { user, system } = process.cpuUsage(before);
-    const spent = (user + system) / 1e6;
-    if (spent > maxSeconds) break;
-    if (result.verdict === 'violation') return { test: index + 1, spent };
-  }
-  return undefined;
+  const { result } = await runTest(prepared, { needsMap: false, environment: withReusedThreads(prepared) });
+  const { user, system } = process.cpuUsage(before);
+  return { isViolation: result.verdict === 'violation', spent: (user + system) / 1e6, usesHub: hub.wasUsed };
 }
 
-const earlier = checkOut(commit);
-const swarms = new Map<string, readonly string[]>();
-try {
-  cpSync(join(root, 'bench', server), join(earlier.folder, 'bench', server), { recursive: true });
-  swarms.set(commit, commandsOf(earlier.folder)).set('now', commandsOf(root));
-} finally {
-  earlier.remove();
+/** Searches for a bug with each variant. Returns the test that found it, and when, for each variant that did. */
+async function search(file: string, tests: readonly TestOptions[], bug: string) {
+  const plain = new Map<TestOptions, Awaited<ReturnType<typeof attempt>>>();
+  const finders = new Map<string, { readonly test: TestOptions; readonly spent: number }>();
+  for (const [name, { skips, hidesHub }] of Object.entries(VARIANTS)) {
+    let spent = 0;
+    for (const test of tests) {
+      const prepared = await prepare(file, { ...test, bug });
+      if (skips?.(test, prepared)) continue;
+      const withHub = plain.get(test) ?? (await attempt(prepared));
+      plain.set(test, withHub);
+      const outcome = hidesHub && withHub.usesHub ? await attempt(prepared, true) : withHub;
+      spent += outcome.spent;
+      if (spent > Number(seconds)) break;
+      if (!outcome.isViolation) continue;
+      finders.set(name, { test, spent });
+      break;
+    }
+  }
+  return finders;
 }
 
-// Warm up the JIT compiler, whose time would otherwise be charged to the first bug.
-for (const commands of swarms.values()) await search(commands.slice(0, 1));
-const bugs = Object.keys(store.bugs ?? {});
-/** For each version, the numbers of the tests that found a bug. */
-const finders = new Map([...swarms.keys()].map((version) => [version, [] as number[]]));
-for (const bug of bugs)
-  for (const [version, commands] of swarms) {
-    const found = await search(commands, bug, Number(seconds));
-    if (found) finders.get(version)?.push(found.test);
-    console.log(
-      `${bug}, ${version}: ${found ? `test ${found.test}, after ${found.spent.toFixed(1)} s` : 'not found'}`,
-    );
+/** The number of bugs that were found, by variant and by seed. */
+const found = Object.fromEntries(Object.keys(VARIANTS).map((name) => [name, {} as Record<string, number>]));
+for (const server of named.length > 0 ? named : SERVERS) {
+  const file = join(import.meta.dirname, server, 'system.ts');
+  const { default: system } = (await import(file)) as { default: System };
+  for (const seed of seeds.split(',')) {
+    const tests = divideSwarm({ runtime: 'sim', nemesis: 'swarm', seed: Number(seed) });
+    const cleared = new Set<TestOptions>();
+    // A violation counts only if the same test passes without the bug. The first call also warms up the JIT compiler.
+    const clear = async (test: TestOptions): Promise<void> => {
+      if (!cleared.has(test) && (await attempt(await prepare(file, test))).isViolation)
+        throw new Error(`the test with seed ${test.seed} accuses the correct ${server}`);
+      cleared.add(test);
+    };
+    await clear(tests[0] as TestOptions);
+    for (const bug of Object.keys(system.bugs ?? {})) {
+      const finders = await search(file, tests, bug);
+      for (const { test } of finders.values()) await clear(test);
+      for (const [name, counts] of Object.entries(found))
+        counts[`seed ${seed}`] = (counts[`seed ${seed}`] ?? 0) + Number(finders.has(name));
+      const times = Object.keys(VARIANTS).map((name) => finders.get(name)?.spent.toFixed(1) ?? '-');
+      console.log(`${server} ${bug}, seed ${seed}: ${times.join(' ')}`);
+    }
   }
-for (const [version, commands] of swarms) {
-  const tests = finders.get(version) ?? [];
-  // A violation counts as finding a bug only if the same test passes without the bug.
-  if (await search(commands.filter((_, index) => tests.includes(index + 1))))
-    throw new Error(`the tests of ${version} accuse the correct server`);
-  console.log(`${version}: ${tests.length} of ${bugs.length} bugs`);
 }
+console.table(found);

@@ -60,12 +60,12 @@ export class ConcurrentTests implements AsyncDisposable {
         await anyEnded;
         continue;
       }
-      const before = this.#running.filter(({ starting }) => starting.disposed);
+      const starting = this.#running.filter((one) => !one.starting.disposed).length;
       const busyProcessors = await Promise.race([measureBusyProcessors(), anyEnded]);
-      if (busyProcessors === undefined || this.#running.some((one) => !before.includes(one))) continue;
+      if (busyProcessors === undefined) continue;
       const freeBytes = process.availableMemory();
       const areLight = this.#running.map((one) => one.place?.isLight === true);
-      const usage = { areLight, busyProcessors, freeBytes, usedBytes: this.#freeBytes - freeBytes };
+      const usage = { areLight, starting, busyProcessors, freeBytes, usedBytes: this.#freeBytes - freeBytes };
       if (!discard.aborted && hasRoom(this.#processors, usage, place.isLight)) break;
     }
     this.#failed.signal.throwIfAborted();

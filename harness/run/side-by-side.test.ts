@@ -13,11 +13,20 @@ test.each([
   ['nothing joins a heavy test, even while it is idle', 4, [HEAVY], 0.1, LIGHT, false],
   ['heavy tests share a large machine', 16, [HEAVY, HEAVY], 3, HEAVY, true],
 ] as const)('%s', (_, processors, areLight, busyProcessors, isNextLight, expected) => {
-  const usage = { areLight, busyProcessors, usedBytes: GB, freeBytes: 8 * GB };
+  const usage = { areLight, starting: 0, busyProcessors, usedBytes: GB, freeBytes: 8 * GB };
   expect(hasRoom(processors, usage, isNextLight)).toBe(expected);
 });
 
+test.each([
+  ['nothing is known about a test that is starting', [LIGHT], 0.1, false],
+  ['a test may start while another waits for its nodes', [LIGHT, LIGHT], 0.5, true],
+  ['room is kept for a test that is starting', [LIGHT, LIGHT], 0.6, false],
+])('%s', (_, areLight, busyProcessors, expected) => {
+  const usage = { areLight, starting: 1, busyProcessors, usedBytes: GB, freeBytes: 8 * GB };
+  expect(hasRoom(2, usage, LIGHT)).toBe(expected);
+});
+
 test('a test does not start without memory for it', () => {
-  const usage = { areLight: [LIGHT], busyProcessors: 0.1, usedBytes: 2 * GB, freeBytes: 4 * GB };
+  const usage = { areLight: [LIGHT], starting: 0, busyProcessors: 0.1, usedBytes: 2 * GB, freeBytes: 4 * GB };
   expect(hasRoom(8, usage, LIGHT)).toBe(false);
 });

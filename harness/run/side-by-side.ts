@@ -1,10 +1,9 @@
 /** Decides when the machine has room for another test on real nodes. */
 import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { LIGHT_RATE } from '../plan/swarm/role.ts';
 import type { Plan } from '../record/plan.ts';
 
-/** A test is light if it runs at most this many operations per second. */
-export const LIGHT_RATE = 50;
 /**
  * The number of CPU cores that a test with a heavy load may need. On a machine with fewer than twice as many, it runs
  * alone.
@@ -21,6 +20,8 @@ const SAMPLE_MS = 1000;
 export interface Usage {
   /** For each running test, whether it is light. */
   readonly areLight: readonly boolean[];
+  /** How many of the running tests have not begun their load, and so do not use their full share yet. */
+  readonly starting: number;
   readonly busyProcessors: number;
   readonly usedBytes: number;
   readonly freeBytes: number;
@@ -28,18 +29,19 @@ export interface Usage {
 
 /**
  * Returns whether another test fits beside those that are running, on a machine with this many cores. A light test is
- * expected to use as much as the average of the running tests.
+ * expected to use as much as the average of the tests that have begun their load, and so is each test that is starting.
  */
 export function hasRoom(processors: number, usage: Usage, isNextLight: boolean): boolean {
-  const { areLight, busyProcessors, usedBytes, freeBytes } = usage;
+  const { areLight, starting, busyProcessors, usedBytes, freeBytes } = usage;
   const { length } = areLight;
   if (length === 0) return true;
+  if (starting === length || (starting > 0 && !isNextLight)) return false;
   const reserved = HEAVY_PROCESSORS * areLight.filter((one) => !one).length;
-  const needed = isNextLight ? busyProcessors / length : HEAVY_PROCESSORS;
+  const needed = isNextLight ? ((starting + 1) * busyProcessors) / (length - starting) : HEAVY_PROCESSORS;
   return (
     reserved + needed <= processors &&
     busyProcessors + needed <= USABLE_SHARE * processors &&
-    (2 * usedBytes) / length + SPARE_BYTES <= freeBytes
+    ((starting + 2) * usedBytes) / (length - starting) + SPARE_BYTES <= freeBytes
   );
 }
 

@@ -1,10 +1,10 @@
 import { SIMULATED_TEST_MS } from '../../harness/plan/swarm/divide.ts';
 import { application, kit, oneServer, programs, realCluster } from '../../harness/plan/swarm/kinds.ts';
-import { roleOf, stepsOf, type SwarmStep, type SwarmRole } from '../../harness/plan/swarm/role.ts';
+import { LIGHT_RATE, roleOf, stepsOf, type SwarmRole } from '../../harness/plan/swarm/role.ts';
 import { applicationTimeMs } from '../../harness/plan/swarm/schedule-application.ts';
 import { shapeOf, type SwarmKind } from '../../harness/plan/swarm/swarm-kind.ts';
 import { TIME_MS } from '../../harness/plan/test-options.ts';
-import { HEAVY_PROCESSORS, LIGHT_RATE } from '../../harness/run/side-by-side.ts';
+import { HEAVY_PROCESSORS } from '../../harness/run/side-by-side.ts';
 
 /** The number of slots for which the order of tests is shown. It includes the first two heavy tests of a simulation. */
 const SHOWN_SLOTS = { simulated: 50, real: TIME_MS.realSwarm / TIME_MS.test };
@@ -28,7 +28,7 @@ function sizes(kind: SwarmKind, role: SwarmRole): string {
   return [
     choices(nodes),
     choices(nodes.flatMap((count) => clients?.(count, false) ?? [])),
-    choices(rates, 'the system’s'),
+    role.isLight ? `at most ${LIGHT_RATE}` : choices(rates, 'the system’s'),
   ].join(' | ');
 }
 
@@ -36,7 +36,7 @@ function orderTable(kind: SwarmKind): string {
   const slots = SHOWN_SLOTS[kind.isSimulated ? 'simulated' : 'real'];
   const steps = stepsOf(kind, slots);
   const { scenario, tour } = kind.any;
-  const ofAny: readonly (readonly [SwarmStep, number, SwarmRole])[] = [
+  const ofAny: readonly (readonly [string, number, SwarmRole])[] = [
     ['scenario', scenario, { faults: 'scenario' }],
     ['tour', tour, { faults: { part: 0, parts: 1, seed: 0 } }],
     ['mix', 1 - scenario - tour, { faults: 'mix' }],
@@ -81,6 +81,7 @@ Each test chooses a workload and [the settings that the system lets it vary](../
 | mix | A random selection of the other faults, which may overlap. A fault's \`swarmWeight\` is the probability that it is included. |
 | tour | A few kinds of fault, one after another. The tests of a tour together inject every kind, and the first has the most basic kinds. |
 | heavy | A test that lasts twice as long, with enough operations to trigger compaction and log rotation. |
+| light | A test with few operations, which runs beside other light tests. If its workload runs transactions, it keeps the system's rate and runs alone, because bugs in their isolation are races between operations. |
 
 ${orderTable(kit)}
 
@@ -90,7 +91,7 @@ ${orderTable(realCluster)} Half of the tests also run the system's maintenance c
 
 ## ${oneServer.title}
 
-Every test injects all the common faults, such as kills and pauses, and a random selection of the others. It injects one at a time, about ${oneServer.defaults?.(1).nemesisInterval} ms apart, and network faults affect the clients' connections. It also runs the system's maintenance commands, and half of the tests with transactions run nothing else. A test has ${choices(clients?.(1, false))} clients, or ${choices(clients?.(1, true))} if it runs transactions.
+Every test injects all the common faults, such as kills and pauses, and a random selection of the others. It injects one at a time, about ${oneServer.defaults?.(1).nemesisInterval} ms apart, and network faults affect the clients' connections. It also runs the system's maintenance commands, and half of the tests with transactions run nothing else. A test has ${choices(clients?.(1, false))} clients, or ${choices(clients?.(1, true))} if it runs transactions. Of every ${oneServer.cycle.length} tests, the first ${oneServer.cycle.indexOf('light mix')} run at the system's rate, and the others are light.
 
 ## ${application.title}
 

@@ -12,7 +12,7 @@ import { isPromised, promisesOf, refutableBy, workloadFor, workloadsFor } from '
 import { realSeedAt } from './divide.ts';
 import { hasTransactions } from './draw-faults.ts';
 import { kindOf } from './kinds.ts';
-import { roleOf, type SwarmRole } from './role.ts';
+import { LIGHT_RATE, roleOf, type SwarmRole } from './role.ts';
 import { shapeOf } from './swarm-kind.ts';
 import type { Pairs, TestOptions } from '../test-options.ts';
 import { traitsOf } from '../../traits.ts';
@@ -103,7 +103,10 @@ async function dealTest(
   const kind = kindOf(traits, size, definition?.hasProperties);
   const role = { ...roleOf(kind, seed, position), favorsMaintenance };
   const shape = shapeOf(kind, role);
-  const rate = shape.rates && random.fork('rate').pick(shape.rates);
+  // Bugs in the isolation of transactions are races between operations, which a light load would rarely produce.
+  const isLight = role.isLight === true && !hasTransactions(definition);
+  const rate = isLight ? LIGHT_RATE : shape.rates && random.fork('rate').pick(shape.rates);
+  const ownRate = system.rate ?? (isLight ? definition?.pace?.(definition.defaults, 0).rate : undefined);
   const clients = shape.clients?.(size, hasTransactions(definition));
   const intervalsMs = typeof role.faults === 'object' ? shape.intervalsMs?.(role.faults.parts) : undefined;
   const defaults = kind.defaults?.(size);
@@ -117,7 +120,7 @@ async function dealTest(
     clients: given.clients ?? (clients && dealer.pick('clients', clients, random.fork('clients'))),
     rate:
       given.rate ??
-      (shape.isFrugal ? Math.min(system.rate ?? Infinity, rate ?? Infinity) : (system.rate ?? rate)),
+      (shape.isFrugal || isLight ? Math.min(ownRate ?? Infinity, rate ?? Infinity) : (ownRate ?? rate)),
     nemesisInterval:
       given.nemesisInterval ??
       defaults?.nemesisInterval ??

@@ -93,16 +93,26 @@ export const programs: SwarmKind = {
 
 const REAL: Shape = { nodes: [3, 3, 5], clients: anyClients };
 
-/** A real cluster has time for only about ten tests, which therefore include a whole tour and several mixes. */
+/**
+ * A real cluster has time for only about ten tests, which therefore include a whole tour and several mixes. Operations
+ * are expensive and faults are cheap, so most tests are light. The first two are not, because races between operations
+ * need the full rate, and two successive tests have complementary settings and forms.
+ */
 export const realCluster: SwarmKind = {
   title: 'A cluster of real nodes',
   isSimulated: false,
   opening: [],
-  cycle: ['any', 'mix', 'tour', 'scenario', 'mix', 'tour', 'scenario', 'tour', 'mix', 'tour'],
+  cycle: [
+    'any',
+    'mix',
+    ...(['tour', 'scenario', 'mix', 'tour', 'scenario', 'tour', 'mix', 'tour'] as const).map(
+      (step) => `light ${step}` as const,
+    ),
+  ],
   any: { scenario: 0.65, tour: 0 },
   tourPart: (index) => ({ part: index % 4, parts: 4 }),
   // A real system takes seconds to replace a leader or to give up on a connection.
-  shapes: { other: REAL, tour: { ...REAL, intervalsMs: () => [1000, 2000, 4000] } },
+  shapes: { other: REAL, tour: { ...REAL, intervalsMs: () => [500, 1000, 3000] } },
   variantsOf: () => [undefined],
   drawFaults: drawByRole,
 };
@@ -111,7 +121,7 @@ export const realCluster: SwarmKind = {
 export const oneServer: SwarmKind = {
   ...realCluster,
   title: 'A single real server',
-  cycle: ['mix'],
+  cycle: [...times(2, 'mix'), ...times(8, 'light mix')],
   // With many clients, transactions mostly wait for each other, and few of them commit.
   shapes: {
     other: { ...REAL, clients: (_, hasTransactions) => (hasTransactions ? [4, 8, 8, 20] : anyClients()) },

@@ -3,15 +3,25 @@ import { seeded } from '../../random.ts';
 
 /**
  * What a test does, as {@link Order} lists it:
- * - `scenario` runs one scenario, chosen at random in proportion to the weights.
+ * - A `scenario` test runs one scenario, chosen at random in proportion to the weights.
  * - `turn` also runs one scenario, but the scenarios take turns.
  * - `mix` injects a random selection of plain faults, which may overlap.
  * - `tour` injects a few kinds of plain fault, one after another, as the next test of a tour.
  * - `any` lets the test's seed choose between `scenario`, `tour` and `mix`.
  * - `heavy tour` and `heavy scenario` last twice as long, and run enough operations to trigger compaction and log
  *   rotation. The former injects the most basic kinds of fault.
+ * - A `light` test runs at most {@link LIGHT_RATE} operations per second, so that several can run side by side.
  */
-export type SwarmStep = 'any' | 'scenario' | 'turn' | 'mix' | 'tour' | 'heavy tour' | 'heavy scenario';
+export type SwarmStep =
+  | 'any'
+  | 'turn'
+  | 'mix'
+  | 'tour'
+  | `heavy ${'scenario' | 'tour'}`
+  | `light ${'mix' | 'scenario' | 'tour'}`;
+
+/** The highest rate of a light test on real nodes, in operations per second. */
+export const LIGHT_RATE = 50;
 
 /** The order of the tests in one kind of swarm. */
 export interface Order {
@@ -58,6 +68,7 @@ export interface SwarmRole {
    */
   readonly turn?: { readonly number: number; readonly seed: number };
   readonly isHeavy?: true;
+  readonly isLight?: true;
   /** True if the test exercises the system's maintenance commands. This is chosen together with the test's settings. */
   readonly favorsMaintenance?: boolean;
 }
@@ -90,16 +101,22 @@ export function roleOf(order: Order, seed: number, position?: SwarmPosition): Sw
   const steps = stepsOf(order, slots);
   const [step = 'any', earlier] = [steps[number], steps.slice(0, number)];
   const countIn = (some: readonly SwarmStep[]): number => some.filter((one) => one === step).length;
+  const tourPart = (): TourPart => ({ ...order.tourPart(countIn(earlier), countIn(steps)), seed: shared });
   switch (step) {
     case 'any':
       return drawRole(order, seed);
-    case 'scenario':
     case 'mix':
       return { faults: step };
+    case 'light mix':
+      return { faults: 'mix', isLight: true };
+    case 'light scenario':
+      return { faults: 'scenario', isLight: true };
     case 'turn':
       return { faults: 'scenario', turn: { number: countIn(earlier), seed: shared } };
     case 'tour':
-      return { faults: { ...order.tourPart(countIn(earlier), countIn(steps)), seed: shared } };
+      return { faults: tourPart() };
+    case 'light tour':
+      return { faults: tourPart(), isLight: true };
     case 'heavy scenario':
       return { faults: 'scenario', isHeavy: true };
     case 'heavy tour': {

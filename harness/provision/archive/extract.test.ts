@@ -43,6 +43,14 @@ test('files and directories are extracted without the leading directory, and kee
   expect(lstatSync(join(folder, 'g')).mode & 0o7511).toBe(0o400);
 });
 
+test('long runs of zeros take no space, wherever they are in a file', async () => {
+  const zeros = '\0'.repeat(300_000);
+  const content = `${zeros}one${zeros}two${zeros}`;
+  await extract(chunks(await archiveOf([{ path: 'log', content }]), 4096), folder, { limits });
+  expect(readFileSync(join(folder, 'log'), 'utf8') === content).toBe(true);
+  expect(lstatSync(join(folder, 'log')).blocks * 512).toBeLessThan(zeros.length);
+});
+
 test('no archive can write outside of the directory, or create a link or device in it', async () => {
   const part = fc.constantFrom('..', '.', '', 'a', 'b', 'secret', 'in', 'x'.repeat(300), '\u202e');
   const path = fc.tuple(fc.boolean(), fc.array(part, { minLength: 1, maxLength: 5 }));

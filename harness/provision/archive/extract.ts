@@ -68,14 +68,20 @@ export async function extract(
  */
 const nameErrors = ['EEXIST', 'EISDIR', 'ENAMETOOLONG', 'ENOTDIR', 'EINVAL', 'ENOENT'] as const;
 
+const ZEROS = Buffer.alloc(2 ** 16);
+
+/** Writes a file, and leaves holes for runs of zeros, because databases preallocate their logs. */
 async function writeEntry(entry: TarEntry, path: string, count: (length: number) => void): Promise<void> {
   const { mode } = entry.header;
   const file = await open(path, 'wx', (mode & 0o111) === 0 ? 0o644 : 0o755);
   try {
+    let size = 0;
     for await (const chunk of entry as AsyncIterable<Buffer>) {
       count(chunk.length);
-      await file.write(chunk);
+      if (!chunk.equals(ZEROS.subarray(0, chunk.length))) await file.write(chunk, 0, chunk.length, size);
+      size += chunk.length;
     }
+    await file.truncate(size);
   } finally {
     await file.close();
   }

@@ -1,0 +1,132 @@
+/**
+ * Compares swarms on real nodes with those of another checkout, one after the other on an idle Linux machine.
+ *
+ *     npm run bench -- real-swarms [NAME…] [--against FOLDER] [--seeds 1,2] [--limit DURATION]
+ *
+ * Each NAME is `throughput`, `start`, `application`, `overhead`, or the beginning of the ID of a published bug, such as
+ * `etcd`. A search for a bug is interrupted after `--limit`. The versions are installed beforehand, and `application`
+ * needs Docker.
+ */
+import assert from 'node:assert/strict';
+import { globSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { cpus, tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { execa } from 'execa';
+import { parseDuration } from '../harness/plan/parse.ts';
+import type { Result } from '../harness/record/result.ts';
+import { argumentsOf } from '../harness/support/shell-words.ts';
+import { outcomeOf, publishedBugs, testOf } from '../test/reference/published-bugs-data.ts';
+
+const { values, positionals } = parseArgs({
+  options: {
+    against: { type: 'string' },
+    seeds: { type: 'string', default: '1' },
+    limit: { type: 'string', default: '10m' },
+  },
+  allowPositionals: true,
+});
+
+/** Matches the line that announces a test, and the line that is printed when its load begins. */
+const [ANNOUNCED, LOAD_BEGINS] = [/ nodes? on \w+, /, /^ +0 s {2}main/];
+/** The number of clock ticks per second in /proc. */
+const TICKS = 100;
+
+/** Returns the CPU time that the whole machine has used, in seconds. */
+const machineSeconds = (): number =>
+  cpus().reduce((sum, { times: { user, nice, sys, irq } }) => sum + user + nice + sys + irq, 0) / 1000;
+
+/** Returns the CPU time that all running processes of Node, Perl and labfs have used, in seconds. */
+function labrysSeconds(): number {
+  return globSync('/proc/[0-9]*/stat').reduce((sum, file) => {
+    try {
+      const [, name = '', rest = ''] = /\((.*)\) (.*)/.exec(readFileSync(file, 'utf8')) ?? [];
+      const [user, system] = rest.split(' ').slice(11, 13);
+      return /^(node|MainThread|perl|labfs)/.test(name) ? sum + (Number(user) + Number(system)) / TICKS : sum;
+    } catch {
+      return sum;
+    }
+  }, 0);
+}
+
+/**
+ * Runs `labrys test` in a checkout. Returns its result, the results of all of its tests, how many seconds it took, and
+ * each line of its progress with the readings of the clocks at that moment.
+ */
+async function labrys(checkout: string, test: string, limitMs = 0) {
+  using results = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
+  const words = ['harness/cli/bin.js', 'test', ...argumentsOf(test), '--json', '--results', results.path];
+  const began = performance.now();
+  const child = execa(process.execPath, words, {
+    cwd: checkout,
+    reject: false,
+    timeout: limitMs,
+    killSignal: 'SIGINT',
+    forceKillAfterDelay: false,
+  });
+  const lines = [];
+  for await (const text of child.iterable({ from: 'stderr' }))
+    lines.push({ text, wall: (performance.now() - began) / 1000, machine: machineSeconds(), own: labrysSeconds() });
+  const { stdout, durationMs, timedOut } = await child;
+  const tests = globSync(join(results.path, '2*/result.json')).map(
+    (file) => JSON.parse(readFileSync(file, 'utf8')) as Result,
+  );
+  return { result: JSON.parse(stdout) as Result, tests, seconds: durationMs / 1000, lines, timedOut };
+}
+
+type Measurement = (checkout: string, seed: string) => Promise<string>;
+
+const MEASUREMENTS: Record<string, Measurement> = {
+  // Every version of etcd has bugs that its other workloads, or the forms of `register`, reveal.
+  async throughput(checkout, seed) {
+    const { result, tests, seconds } = await labrys(checkout, `etcd -w counter --nemesis swarm --seed ${seed}`);
+    assert.equal(result.verdict, 'pass', result.sentence);
+    const judged = tests.filter(({ verdict }) => verdict === 'pass').length;
+    const faults = tests.reduce((sum, { metrics }) => sum + metrics.faultsConfirmed, 0);
+    const perMinute = (count: number): string => `${count} (${((60 * count) / seconds).toFixed(1)} a minute)`;
+    return `${seconds.toFixed(0)} s; judged tests: ${perMinute(judged)}; confirmed faults: ${perMinute(faults)}`;
+  },
+  async start(checkout, seed) {
+    const test = `postgresql -w list-append --nodes 3 --nemesis swarm --time 60s --seed ${seed}`;
+    const { result, lines } = await labrys(checkout, test);
+    assert.notEqual(result.verdict, 'could-not-run', result.sentence);
+    const [from, to] = [ANNOUNCED, LOAD_BEGINS].map((line) => lines.findLast(({ text }) => line.test(text)));
+    return `${((to?.machine ?? NaN) - (from?.machine ?? NaN)).toFixed(1)} s of CPU time for the second start`;
+  },
+  async application(checkout, seed) {
+    const test = `examples/shop/system.ts --nemesis swarm --time 5s --seed ${seed}`;
+    await labrys(checkout, test);
+    const { result, lines } = await labrys(checkout, test);
+    assert.ok(result.metrics.ok > 0, result.sentence);
+    return `${lines.find(({ text }) => LOAD_BEGINS.test(text))?.wall.toFixed(1)} s until the first operation`;
+  },
+  async overhead(checkout, seed) {
+    const test = `etcd -w register --nemesis slow-disk:one --time 25s --seed ${seed}`;
+    const { result, lines } = await labrys(checkout, test);
+    assert.equal(result.verdict, 'pass', result.sentence);
+    const [from, to] = lines.flatMap(({ text, own }) => {
+      const ok = /^ +[12]\d s {2}main +(\d+) ok/.exec(text)?.[1];
+      return ok === undefined ? [] : { own, ok: Number(ok) };
+    });
+    assert.ok(from && to);
+    return `${((1000 * (to.own - from.own)) / (to.ok - from.ok)).toFixed(2)} ms of CPU time per operation`;
+  },
+};
+
+// Bugs that have the same command are searched for together.
+const found = publishedBugs().filter(({ missed }) => missed === undefined);
+for (const [test, bugs] of Map.groupBy(found, (bug) => testOf(bug, bug.affected)))
+  MEASUREMENTS[bugs.map(({ id }) => id).join(' or ')] = async (checkout, seed) => {
+    const limitMs = parseDuration(values.limit, '--limit');
+    const { result, seconds, timedOut } = await labrys(checkout, `${test} --seed ${seed}`, limitMs);
+    const outcomes = bugs.map((bug) => outcomeOf(bug, result));
+    const outcome = outcomes.includes('found') ? 'found' : timedOut ? 'interrupted' : outcomes[0];
+    return `${outcome} after ${seconds.toFixed(0)} s${outcome === 'found' ? '' : `: ${result.sentence}`}`;
+  };
+
+const checkouts = [join(import.meta.dirname, '..'), ...(values.against ? [resolve(values.against)] : [])];
+for (const [name, measure] of Object.entries(MEASUREMENTS))
+  if (positionals.length === 0 || positionals.some((wanted) => name.startsWith(wanted)))
+    for (const seed of values.seeds.split(','))
+      for (const [index, checkout] of checkouts.entries())
+        console.log(`${name}, seed ${seed}, ${index === 0 ? 'this' : 'other'}: ${await measure(checkout, seed)}`);
