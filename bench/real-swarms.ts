@@ -66,7 +66,12 @@ async function labrys(checkout: string, test: string, limitMs = 0) {
   });
   const lines = [];
   for await (const text of child.iterable({ from: 'stderr' }))
-    lines.push({ text, wall: (performance.now() - began) / 1000, machine: machineSeconds(), own: labrysSeconds() });
+    lines.push({
+      text,
+      wall: (performance.now() - began) / 1000,
+      machine: machineSeconds(),
+      own: labrysSeconds(),
+    });
   const { stdout, durationMs, timedOut } = await child;
   const tests = globSync(join(results.path, '2*/result.json')).map(
     (file) => JSON.parse(readFileSync(file, 'utf8')) as Result,
@@ -79,7 +84,10 @@ type Measurement = (checkout: string, seed: string) => Promise<string>;
 const MEASUREMENTS: Record<string, Measurement> = {
   // Every version of etcd has bugs that its other workloads, or the forms of `register`, reveal.
   async throughput(checkout, seed) {
-    const { result, tests, seconds } = await labrys(checkout, `etcd -w counter --nemesis swarm --seed ${seed}`);
+    const { result, tests, seconds } = await labrys(
+      checkout,
+      `etcd -w counter --nemesis swarm --seed ${seed}`,
+    );
     assert.equal(result.verdict, 'pass', result.sentence);
     const judged = tests.filter(({ verdict }) => verdict === 'pass').length;
     const faults = tests.reduce((sum, { metrics }) => sum + metrics.faultsConfirmed, 0);
@@ -129,4 +137,6 @@ for (const [name, measure] of Object.entries(MEASUREMENTS))
   if (positionals.length === 0 || positionals.some((wanted) => name.startsWith(wanted)))
     for (const seed of values.seeds.split(','))
       for (const [index, checkout] of checkouts.entries())
-        console.log(`${name}, seed ${seed}, ${index === 0 ? 'this' : 'other'}: ${await measure(checkout, seed)}`);
+        console.log(
+          `${name}, seed ${seed}, ${index === 0 ? 'this' : 'other'}: ${await measure(checkout, seed)}`,
+        );

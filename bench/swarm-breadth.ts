@@ -38,7 +38,9 @@ const VARIANTS: Readonly<Record<string, Variant>> = {
   'without compaction-drill': { skips: (_, { faults }) => faults.has('compaction-drill') },
   'without the hub': { hidesHub: true },
   'without the opening': { skips: ({ position }) => (position?.number ?? 0) < programs.opening.length },
-  'without heavy tests': { skips: ({ seed = 0, position }) => roleOf(programs, seed, position).isHeavy === true },
+  'without heavy tests': {
+    skips: ({ seed = 0, position }) => roleOf(programs, seed, position).isHeavy === true,
+  },
 };
 
 const [seconds = '40', seeds = '1,2,3', ...named] = process.argv.slice(2);

@@ -6,13 +6,14 @@
  *     npm test -- all exhaustive    all parts, including the long tests that have the tag `exhaustive`
  *     npm test -- unit docker       some parts
  *
- * The parts run one after another, so that CPU-intensive tests do not make real nodes miss their deadlines. Nothing is
- * retried, so a test that fails once fails the whole run. The summary at the end shows what was skipped, how long each
+ * The parts run one after another, so that CPU-intensive tests do not make real nodes miss their deadlines. Only
+ * `simulated` runs beside the others, with a low priority, and so uses the time in which they wait. Nothing is retried,
+ * so a test that fails once fails the whole run. The summary at the end shows what was skipped, how long each
  * part and the slowest files took, what failed, and how many tests passed.
  */
 import { spawn, spawnSync } from 'node:child_process';
-import { chmodSync, mkdtempDisposableSync, readdirSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { chmodSync, mkdtempDisposableSync, readdirSync, writeFileSync } from 'node:fs';
+import { setPriority, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { outcomeOf, type Outcome } from './outcome.ts';
@@ -26,14 +27,17 @@ interface Part {
    * counted.
    */
   readonly kind: 'vitest' | 'check' | 'preparation';
-  /** The name of a later part that may run at the same time, because neither of them depends on real time. */
-  readonly beside?: string;
+  /** True if the part does not depend on real time, so that the later parts need not wait for it. */
+  readonly isBackground?: true;
 }
 
 interface Finished extends Outcome {
   readonly name: string;
   readonly seconds: number;
 }
+
+/** With this niceness, a part still gets about a twentieth of a busy core, so its own timeouts do not expire. */
+const BACKGROUND_NICENESS = 13;
 
 const root = join(import.meta.dirname, '..');
 const vitest = [process.execPath, join(root, 'node_modules/vitest/vitest.mjs'), 'run'];
@@ -70,8 +74,9 @@ const project = (name: string, through: readonly string[] = [], ...more: readonl
 const parts: readonly Part[] = [
   ...['types', 'lint', 'format', 'unused'].map(check),
   project('unit'),
-  project('smoke'),
   project('slow'),
+  { ...project('simulated'), isBackground: true },
+  project('smoke'),
   project('browser'),
   project('local', inNamespaces),
   project('alone', inNamespaces),
@@ -80,9 +85,7 @@ const parts: readonly Part[] = [
   // missing fails with an explanation.
   { name: 'images', argv: [process.execPath, join(root, 'test/images.ts')], kind: 'preparation' },
   project('docker'),
-  // A virtual machine uses only one core.
-  { ...project('vm'), beside: 'simulated' },
-  project('simulated'),
+  project('vm'),
   // A Kubernetes cluster is started only for the tests that need it.
   project('kubernetes', [join(root, 'test/with-cluster.sh')], ...(isAll ? ['nemesis/'] : [])),
 ];
@@ -106,16 +109,21 @@ function isAsked({ name, kind }: Part): boolean {
 const interrupted = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => interrupted.abort());
 
-const finished: Finished[] = [];
-for (const group of Map.groupBy(parts.filter(isAsked), ({ name, beside = name }) => beside).values())
-  if (!interrupted.signal.aborted) finished.push(...(await Promise.all(group.map(run))));
+const started: Promise<Finished>[] = [];
+for (const part of parts.filter(isAsked)) {
+  if (interrupted.signal.aborted) break;
+  started.push(run(part));
+  if (!part.isBackground) await started.at(-1);
+}
+const finished = await Promise.all(started);
 report();
 
 /**
  * Runs one part of the test suite with its own temporary directory. The part fails if Labrys or a test leaves files
  * behind there.
  */
-async function run({ name, argv, kind }: Part): Promise<Finished> {
+async function run(part: Part): Promise<Finished> {
+  const { name, argv, kind } = part;
   // The directory's name is short because Unix sockets are created in it. It is world-writable because nodes may run as
   // other users.
   using folder = mkdtempDisposableSync(join(tmpdir(), 'labrys-'));
@@ -124,7 +132,7 @@ async function run({ name, argv, kind }: Part): Promise<Finished> {
   const flags =
     kind === 'vitest' ? ['--reporter=default', '--reporter=json', `--outputFile.json=${file}`] : [];
   const since = performance.now();
-  const { status, lines } = await execute(name, [...argv, ...flags], folder.path);
+  const { status, lines } = await execute(part, [...argv, ...flags], folder.path);
   const seconds = (performance.now() - since) / 1000;
   const outcome: Outcome =
     kind === 'vitest'
@@ -148,7 +156,7 @@ async function run({ name, argv, kind }: Part): Promise<Finished> {
  * `name`.
  */
 async function execute(
-  name: string,
+  { name, isBackground }: Part,
   [program = '', ...args]: readonly string[],
   temporaryFolder: string,
 ): Promise<{ status: number | null; lines: readonly string[] }> {
@@ -159,7 +167,9 @@ async function execute(
     // tested. `npm run fuzz` generates new cases.
     env: { FC_SEED: '1', FC_RUNS: percentOfCases, ...process.env, TMPDIR: temporaryFolder },
     signal: interrupted.signal,
+    detached: isBackground,
   });
+  if (isBackground && child.pid !== undefined) lowerPriority(child.pid);
   const lines: string[] = [];
   const print = (line: string): void => {
     lines.push(line);
@@ -168,6 +178,19 @@ async function execute(
   child.on('error', ({ message }) => print(message));
   for (const input of [child.stdout, child.stderr]) createInterface({ input }).on('line', print);
   return { status: await new Promise((resolve) => child.on('close', resolve)), lines };
+}
+
+/**
+ * Lowers the priority of a process that leads its own session, and of the processes that it starts. Linux may divide the
+ * CPU among sessions before it looks at their processes, so the session's priority is lowered too (see sched(7)).
+ */
+function lowerPriority(pid: number): void {
+  setPriority(pid, BACKGROUND_NICENESS);
+  try {
+    writeFileSync(`/proc/${pid}/autogroup`, String(BACKGROUND_NICENESS));
+  } catch {
+    // This system does not schedule by session.
+  }
 }
 
 function report(): void {

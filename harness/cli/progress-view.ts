@@ -1,8 +1,9 @@
+import { createRequire } from 'node:module';
 // The global `performance` is not available while a simulation is running.
 import { performance } from 'node:perf_hooks';
 import { styleText } from 'node:util';
 import { escapeControls } from 'knossos-js/results';
-import { createLogUpdate } from 'log-update';
+import type * as LogUpdate from 'log-update';
 import { enterNamespace, insideNamespace } from '../provision/local/enter-namespace.ts';
 import { printError } from '../support/output.ts';
 import { currentWait } from '../support/waiting.ts';
@@ -109,6 +110,8 @@ function terminalView(): ProgressView {
   const terminal = Object.create(process.stderr, {
     write: { value: process.stderr.write.bind(process.stderr) },
   }) as typeof process.stderr;
+  // The package takes a tenth of a second to load, and only a terminal needs it.
+  const { createLogUpdate } = createRequire(import.meta.url)('log-update') as typeof LogUpdate;
   const update = createLogUpdate(terminal, { showCursor: true });
   let shown = '';
   const hide = (): void => update.clear();

@@ -1,5 +1,5 @@
 /** Decides when the machine has room for another test on real nodes. */
-import { cpus } from 'node:os';
+import { cpus, getPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LIGHT_RATE } from '../plan/swarm/role.ts';
 import type { Plan } from '../record/plan.ts';
@@ -45,9 +45,13 @@ export function hasRoom(processors: number, usage: Usage, isNextLight: boolean):
   );
 }
 
-/** Resolves with the number of the machine's cores that were busy during the next second. */
+/**
+ * Resolves with the number of the machine's cores that were busy during the next second. Programs with a low priority do
+ * not count, because they give way to the tests. If this process has a low priority itself, they do count.
+ */
 export async function measureBusyProcessors(): Promise<number> {
-  const idleMs = (): number => cpus().reduce((sum, { times }) => sum + times.idle, 0);
+  const idleMs = (): number =>
+    cpus().reduce((sum, { times }) => sum + times.idle + (getPriority() > 0 ? 0 : times.nice), 0);
   const [before, began] = [idleMs(), performance.now()];
   await sleep(SAMPLE_MS);
   return Math.max(0, cpus().length - (idleMs() - before) / (performance.now() - began));

@@ -243,20 +243,26 @@ export default { ...etcd, recipe: () => ({ command: ['sh', '-c', 'sleep 1; fallo
       },
     );
 
-  test('ends with a harness that is killed, and `labrys clean` removes its files', async () => {
-    for (const cache of ['cache', 'empty-cache']) {
-      const more = { XDG_CACHE_HOME: at(cache) };
-      const run = startTest('abandoned', ['etcd', '--time', '10m'], more);
-      await expect.poll(() => guestsOf(run.process.pid), { timeout: 600_000 }).toHaveLength(1);
-      run.process.kill('SIGKILL');
-      await expect.poll(() => guestsOf()).toEqual([]);
-      spawnSync(
-        process.execPath,
-        [bin, 'clean', readPlan(globSync(at('abandoned/*-etcd-*')).toSorted().at(-1)!).run],
-        { env: { ...process.env, ...env, ...more } },
-      );
-      expect(globSync(at(`${cache}/labrys/vm/*.boot`))).toEqual([]);
-    }
-    expect(readdirSync(at('tmp')).filter((name) => name.startsWith('labrys'))).toEqual([]);
-  });
+  for (const [when, cache, tags] of [
+    ['during a test', 'cache', []],
+    ['during the first boot', 'empty-cache', ['exhaustive']],
+  ] as const)
+    test(
+      `ends with a harness that is killed ${when}, and \`labrys clean\` removes its files`,
+      { tags: [...tags] },
+      async () => {
+        const more = { XDG_CACHE_HOME: at(cache) };
+        const run = startTest('abandoned', ['etcd', '--time', '10m'], more);
+        await expect.poll(() => guestsOf(run.process.pid), { timeout: 600_000 }).toHaveLength(1);
+        run.process.kill('SIGKILL');
+        await expect.poll(() => guestsOf()).toEqual([]);
+        spawnSync(
+          process.execPath,
+          [bin, 'clean', readPlan(globSync(at('abandoned/*-etcd-*')).toSorted().at(-1)!).run],
+          { env: { ...process.env, ...env, ...more } },
+        );
+        expect(globSync(at(`${cache}/labrys/vm/*.boot`))).toEqual([]);
+        expect(readdirSync(at('tmp')).filter((name) => name.startsWith('labrys'))).toEqual([]);
+      },
+    );
 });

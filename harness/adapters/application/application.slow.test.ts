@@ -1,11 +1,12 @@
 import { join } from 'node:path';
 import { describe, expect, test, vi } from 'vitest';
 import { SHOP } from '../../../test/catalog/applications.ts';
-import { prepare } from '../../plan/prepare.ts';
+import { prepare, type PreparedTest } from '../../plan/prepare.ts';
 import { applicationTimeMs } from '../../plan/swarm/schedule-application.ts';
 import type { TestOptions } from '../../plan/test-options.ts';
 import { recordedFaults } from '../../record/recorded-faults.ts';
 import { verdictBlock } from '../../report/terminal.ts';
+import { withReusedThreads } from '../../run/thread-policy.ts';
 import { runTest } from '../../run/run-test.ts';
 import { stoppingEarly } from '../../run/swarm-part.ts';
 
@@ -15,7 +16,9 @@ vi.setConfig({ testTimeout: 600_000 });
 const TILL = join(import.meta.dirname, 'testing/system.ts');
 
 const simulate = async (options: TestOptions) =>
-  await runTest(await prepare(TILL, { runtime: 'sim', time: 8000, rate: 15, seed: 1, ...options }));
+  await inReusedThreads(await prepare(TILL, { runtime: 'sim', time: 8000, rate: 15, seed: 1, ...options }));
+const inReusedThreads = (prepared: PreparedTest) =>
+  runTest(prepared, { environment: withReusedThreads(prepared) });
 
 describe('an invariant that must hold eventually', () => {
   test('passes for a correct system, and the pass says what was evaluated', async () => {
@@ -114,7 +117,7 @@ test('a test of the default length goes on until each service has been killed an
   });
   // If services restart slowly, the time is up before the schedule has reached them. A short schedule has the same effect.
   const plan = { ...prepared.plan, faults: prepared.plan.faults.slice(0, 1) };
-  const { annotations, result } = await runTest({ ...prepared, plan });
+  const { annotations, result } = await inReusedThreads({ ...prepared, plan });
   const confirmed = recordedFaults(annotations).filter(({ tookEffect }) => tookEffect);
   expect(new Set(confirmed.map(({ name, nodes }) => `${name} ${nodes.join()}`))).toEqual(
     new Set(['kill api', 'kill payments', 'lost-reply api,payments', 'lost-request api,payments']),
