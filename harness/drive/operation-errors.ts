@@ -1,5 +1,5 @@
 import { soundsLikeDamage } from '../support/error-kinds.ts';
-import { isMistake } from '../support/inspect-error.ts';
+import { isMistake, isViolation, withCauses } from '../support/inspect-error.ts';
 import type { Time } from '../time.ts';
 import { isNotApplied } from './operation.ts';
 import { explain, messageOf } from './timeout.ts';
@@ -22,22 +22,10 @@ const MAX_CLASSIFIED = 5000;
 /** Matches the codes with which Node and `fetch` report that a connection could not be opened or was lost. */
 const CONNECTION_FAILURE = /^(ECONN|EPIPE$|ETIMEDOUT$|E(HOST|NET)UNREACH$|ENOTFOUND$|EAI_AGAIN$|UND_ERR_)/;
 
-/** Returns an error and the first few of its causes. */
-function withCauses(error: unknown, depth = 0): (Error & { code?: unknown; unexpected?: unknown })[] {
-  return error instanceof Error && depth < 4 ? [error, ...withCauses(error.cause, depth + 1)] : [];
-}
-
 /** Returns whether an error says that the system declined an operation in the normal course of its work. */
 export const isNormalRefusal = (error: unknown): boolean =>
   (isNotApplied(error) || (error instanceof Error && error.name === 'RoutineError')) &&
   !withCauses(error).some(({ code, unexpected }) => unexpected || CONNECTION_FAILURE.test(String(code)));
-
-/**
- * Returns whether an error or one of its causes is a `Violation`. The name identifies the class, because a user's file
- * may import another copy of this package.
- */
-export const isViolation = (error: unknown): boolean =>
-  withCauses(error).some(({ name }) => name === 'Violation');
 
 interface ConnectionError {
   readonly node: string;

@@ -1,5 +1,5 @@
 /** Records what a system's own checks say about its stored data. See {@link System.verify}. */
-import { isViolation } from './operation-errors.ts';
+import { isViolation } from '../support/inspect-error.ts';
 import type { DriveRequest } from './request.ts';
 import { messageOf, withTimeout } from './timeout.ts';
 

@@ -1,6 +1,6 @@
 import { ExpectedError } from '../errors.ts';
 import { soundsLikeDamage } from '../support/error-kinds.ts';
-import { isMistake } from '../support/inspect-error.ts';
+import { isMistake, withCauses } from '../support/inspect-error.ts';
 import { locationOf } from '../support/source-location.ts';
 import type { Time } from '../time.ts';
 
@@ -42,21 +42,13 @@ export function withTimeout<T>(
  */
 export function messageOf(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
-  const damage = textsOf(error).find(soundsLikeDamage);
+  const damage = withCauses(error)
+    .flatMap(({ message, code }) => [message, code])
+    .filter((text) => typeof text === 'string')
+    .find(soundsLikeDamage);
   if (damage !== undefined && damage !== error.message) return `${error.message}: ${damage}`;
   const { code } = Object(error.cause) as Partial<NodeJS.ErrnoException>;
   return code === undefined || error.message.includes(code) ? error.message : `${error.message}, ${code}`;
-}
-
-/** Returns the messages and codes of an error, and of the errors that it wraps, down to a depth of three. */
-function textsOf(error: unknown, depth = 0): string[] {
-  if (typeof error !== 'object' || error === null || depth > 3) return [];
-  const { message, code, cause, errors } = error as Record<string, unknown>;
-  const wrapped = [cause, ...(Array.isArray(errors) ? (errors as unknown[]).slice(0, 10) : [])];
-  return [
-    ...[message, code].filter((text) => typeof text === 'string'),
-    ...wrapped.flatMap((one) => textsOf(one, depth + 1)),
-  ];
 }
 
 /**

@@ -1,3 +1,21 @@
+/** An error, or any other object that was thrown. */
+type Thrown = Readonly<Partial<Record<string, unknown>>>;
+
+/** Returns an error and the errors that it wraps, as its `cause` or in its list `errors`, down to a depth of three. */
+export function withCauses(error: unknown, depth = 0): readonly Thrown[] {
+  if (typeof error !== 'object' || error === null || depth > 3) return [];
+  const { cause, errors } = error as Thrown;
+  const wrapped = [cause, ...(Array.isArray(errors) ? (errors as unknown[]).slice(0, 10) : [])];
+  return [error as Thrown, ...wrapped.flatMap((one) => withCauses(one, depth + 1))];
+}
+
+/**
+ * Returns whether an error or one of its causes is a `Violation`. The name identifies the class, because a user's file
+ * may import another copy of this package.
+ */
+export const isViolation = (error: unknown): boolean =>
+  withCauses(error).some(({ name }) => name === 'Violation');
+
 /**
  * Returns whether an error is a programming error, such as `x is not a function`, rather than a failure of the system
  * that the code was talking to. `fetch` also throws a `TypeError` when a server cannot be reached, but that error can

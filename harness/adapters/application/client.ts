@@ -11,7 +11,7 @@ import {
 } from '../../errors.ts';
 import { seeded } from '../../random.ts';
 import { ROUTINE_STATUSES, soundsLikeDamage } from '../../support/error-kinds.ts';
-import { isMistake } from '../../support/inspect-error.ts';
+import { isMistake, isViolation } from '../../support/inspect-error.ts';
 import { deadline } from '../../time.ts';
 import type { Evaluation, Probe } from '../../workload.ts';
 import type { ActionCall, ActionContext, Application, InvariantContext, SentRequest } from './types.ts';
@@ -242,7 +242,6 @@ class Refused extends NotApplied {}
 /** Errors are recognized by their names, because a user's file may import another copy of this package. */
 const isNotApplied = (error: unknown): error is Error =>
   error instanceof Error && error.name === 'NotApplied';
-const isViolation = (error: unknown): boolean => error instanceof Error && error.name === 'Violation';
 
 const isRoutine = (status: number): boolean => ROUTINE_STATUSES.includes(status);
 
