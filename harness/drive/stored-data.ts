@@ -3,7 +3,8 @@ import { isViolation } from '../support/inspect-error.ts';
 import type { DriveRequest } from './request.ts';
 import { messageOf, withTimeout } from './timeout.ts';
 
-const CHECK = 'stored data';
+/** The name of the check, in annotations and results. */
+export const STORED_DATA = 'stored data';
 /** How long the final check may take, including its repetitions, in milliseconds. */
 const VERIFY_MS = 60_000;
 const RETRY_MS = 1000;
@@ -24,7 +25,7 @@ const damagesFiles = ({ plan, faults }: Request): boolean =>
 export function recordWrongData(request: Request, error: unknown, when: string): boolean {
   if (!isViolation(error) || damagesFiles(request)) return false;
   request.recorder.annotate('violation', `${when}, the stored data was wrong: ${messageOf(error)}`, {
-    details: { check: CHECK, kind: 'wrong stored data' },
+    details: { check: STORED_DATA, kind: 'wrong stored data' },
   });
   return true;
 }
@@ -44,13 +45,14 @@ export async function verifyStoredData(request: DriveRequest): Promise<void> {
         async (limit) => system.verify?.(cluster.nodes, { settings, time, signal: limit }, workload.name),
       );
       // A system that had nothing to check should not appear to have passed a check.
-      if (checked) recorder.annotate('checked', CHECK, { details: { valid: true, facts: { checked } } });
+      if (checked)
+        recorder.annotate('checked', STORED_DATA, { details: { valid: true, facts: { checked } } });
       return;
     } catch (error) {
       if (signal.aborted || recordWrongData(request, error, 'after the final reads')) return;
       // The last attempt may have had too little time, so the error of the one before says more.
       if (time.now() + RETRY_MS * 1e6 >= end)
-        return void recorder.annotate('checked', CHECK, {
+        return void recorder.annotate('checked', STORED_DATA, {
           details: { reason: `the stored data could not be checked: ${messageOf(earlier ?? error)}` },
         });
       earlier = error;

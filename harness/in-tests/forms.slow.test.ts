@@ -51,6 +51,13 @@ test('two successive tests of a swarm on real nodes enable every form once', asy
   expect(drawn.flatMap(({ options }) => options.forms ?? []).toSorted()).toEqual(definition.forms.toSorted());
 });
 
+test('a test stops as soon as a maintenance command has found wrong data', async () => {
+  const options = { options: { flaw: 'data' }, nemesis: 'admin', time: 60_000, stopOnViolation: true };
+  const { verdict, metrics } = await resultOf(options);
+  expect(verdict).toBe('violation');
+  expect(metrics.seconds).toBeLessThan(30);
+});
+
 test('wrong stored data is a violation, and a check without a result prevents a pass', async () => {
   const { verdict, checks } = await resultOf({ options: { flaw: 'data' }, nemesis: 'admin' });
   expect(verdict).toBe('violation');

@@ -1,5 +1,6 @@
 /** Checks a history while it is still being recorded. */
 import { setTimeout } from 'node:timers/promises';
+import { STORED_DATA } from '../drive/stored-data.ts';
 import { Excerpts } from '../judge/excerpt.ts';
 import { violationSoFar } from '../judge/judge.ts';
 import type { OpenTest } from '../plan/prepare.ts';
@@ -55,8 +56,16 @@ export function watchHistory(
   const isBesideSimulation = prepared.runtime.traits.hasVirtualTime && !plan.stopOnViolation;
   const limits = isBesideSimulation ? { operations: KEPT_IN_SIMULATION } : {};
   const excerpts = hasExcerpts ? new Excerpts(limits) : undefined;
-  const check = (signal: AbortSignal): Promise<string | undefined> =>
-    violationSoFar(prepared, excerpts?.next() ?? store.history(), signal);
+  const observed = excerpts?.observe(recorder, environment.time) ?? recorder;
+  /** What a maintenance command has found wrong with the stored data. Such a violation needs no checker. */
+  let wrongData: string | undefined;
+  const annotate: Recorder['annotate'] = (...annotation) => {
+    if (annotation[0] === 'violation' && annotation[2]?.details?.check === STORED_DATA)
+      wrongData ??= `${annotation[1]}.`;
+    return observed.annotate(...annotation);
+  };
+  const check = async (signal: AbortSignal): Promise<string | undefined> =>
+    wrongData ?? (await violationSoFar(prepared, excerpts?.next() ?? store.history(), signal));
   const { time } = environment;
   let lastCheckMs = 0;
   const nextCheck = async (signal: AbortSignal): Promise<string | undefined> => {
@@ -68,7 +77,7 @@ export function watchHistory(
     return sentence;
   };
   return {
-    recorder: excerpts?.observe(recorder, environment.time) ?? recorder,
+    recorder: { ...observed, annotate },
     isBesideSimulation,
     async firstViolation(signal) {
       try {

@@ -100,8 +100,14 @@ export const hasTransactions = (workload: Pick<AnyWorkload, 'models'> | undefine
 const isMaintenance = ({ needsFeatures = [] }: Fault): boolean => needsFeatures.includes('admin');
 
 /** Returns whether a test may run maintenance commands and no other faults, so that many transactions race with them. */
-const isQuiet = (supported: readonly Fault[], { role, hasTransactions }: TestToDraw): boolean =>
-  role.favorsMaintenance === true && hasTransactions === true && supported.some(isMaintenance);
+export const prefersQuiet = ({
+  role,
+  hasTransactions,
+}: Pick<TestToDraw, 'role' | 'hasTransactions'>): boolean =>
+  role.favorsMaintenance === true && hasTransactions === true;
+
+const isQuiet = (supported: readonly Fault[], test: TestToDraw): boolean =>
+  prefersQuiet(test) && supported.some(isMaintenance);
 
 /**
  * Chooses the faults for a test of a single real server. It always runs maintenance commands, because few other faults

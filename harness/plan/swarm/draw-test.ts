@@ -10,7 +10,7 @@ import { loadWorkload } from '../plugins.ts';
 import { allFormsOf } from '../select-forms.ts';
 import { isPromised, promisesOf, refutableBy, workloadFor, workloadsFor } from '../select-models.ts';
 import { realSeedAt } from './divide.ts';
-import { hasTransactions } from './draw-faults.ts';
+import { hasTransactions, prefersQuiet } from './draw-faults.ts';
 import { kindOf } from './kinds.ts';
 import { LIGHT_RATE, roleOf, type SwarmRole } from './role.ts';
 import { shapeOf } from './swarm-kind.ts';
@@ -103,13 +103,17 @@ async function dealTest(
   const kind = kindOf(traits, size, definition?.hasProperties);
   const role = { ...roleOf(kind, seed, position), favorsMaintenance };
   const shape = shapeOf(kind, role);
+  const isTransactional = hasTransactions(definition);
   // Bugs in the isolation of transactions are races between operations, which a light load would rarely produce.
-  const isLight = role.isLight === true && !hasTransactions(definition);
+  const isLight = role.isLight === true && !isTransactional;
   const rate = isLight ? LIGHT_RATE : shape.rates && random.fork('rate').pick(shape.rates);
   const ownRate = system.rate ?? (isLight ? definition?.pace?.(definition.defaults, 0).rate : undefined);
-  const clients = shape.clients?.(size, hasTransactions(definition));
+  const clients = shape.clients?.(size, isTransactional);
   const intervalsMs = typeof role.faults === 'object' ? shape.intervalsMs?.(role.faults.parts) : undefined;
-  const defaults = kind.defaults?.(size);
+  const defaults = kind.defaults?.(
+    size,
+    system.admin !== undefined && prefersQuiet({ role, hasTransactions: isTransactional }),
+  );
   const drawn: TestOptions = {
     ...given,
     time: given.time ?? defaults?.time,

@@ -135,8 +135,9 @@ export const oneServer: SwarmKind = {
     return allVariantsUnless(variants.length > 0 && !variants.some(works));
   },
   drawFaults: drawForOneServer,
-  // The server is the majority, and a second fault would have no effect while it is down.
-  defaults: () => ({ quorum: 'always', nemesisInterval: 1000 }),
+  // The server is the majority, and a second fault would have no effect while it is down. It needs no time
+  // to recover from a maintenance command, so these follow each other closely.
+  defaults: (_, isQuiet) => ({ quorum: 'always', nemesisInterval: isQuiet ? 200 : 1000 }),
 };
 
 /** The swarm of an application is a single test, whose schedule covers each service and link in turn. */

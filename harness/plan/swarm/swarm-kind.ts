@@ -21,8 +21,14 @@ export interface SwarmKind extends Order {
   readonly variantsOf: (fault: Fault, nodes: number) => readonly (string | undefined)[];
   /** Chooses the faults of one test. The result is empty only if `supported` is empty. */
   readonly drawFaults: (supported: readonly Fault[], test: TestToDraw) => readonly Fault[];
-  /** Returns options that apply to every test with this many nodes, unless the user gives others. */
-  readonly defaults?: (nodes: number) => Pick<TestOptions, 'time' | 'quorum' | 'nemesisInterval'>;
+  /**
+   * Returns options that apply to every test with this many nodes, unless the user gives others. A quiet
+   * test runs only maintenance commands.
+   */
+  readonly defaults?: (
+    nodes: number,
+    isQuiet?: boolean,
+  ) => Pick<TestOptions, 'time' | 'quorum' | 'nemesisInterval'>;
 }
 
 /** The size and the pace of a test. The test's seed picks one value from each list. */
