@@ -222,6 +222,13 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     says: /can be found” did not hold for k\d+ at /,
   },
   {
+    behavior: 'drops-old-paid',
+    workload: 'journey',
+    about: 'Paying for an old order succeeds, but deletes the order.',
+    verdict: 'violation',
+    says: /keeps its number” did not hold for k\d+ after the load/,
+  },
+  {
     behavior: 'hides-when-idle',
     about: 'No order can be found for one second in the middle of the final wait.',
     verdict: 'violation',

@@ -170,7 +170,8 @@ export const EVERY_REPLICA = 'at every replica';
 /**
  * Returns the generator of the final phase. It first retries each action until it works again, and only then evaluates
  * the invariants. This keeps the invariants' time limits from running out while a restarted database is still replaying
- * its log. Old keys are tried last, because a retry could repair what the invariants are meant to find.
+ * its log. Old keys are tried last, because a retry could repair what the invariants are meant to find. The `always`
+ * invariants are then evaluated on those keys once more.
  */
 export const finalOperations = (
   invariants: readonly Property[],
@@ -183,7 +184,18 @@ export const finalOperations = (
       concurrency: Infinity,
       rejected: traffic.rejected,
     },
-    () => oneAfterTheOther(new FinalChecks(invariants, traffic.keys), new OldKeys(traffic.oldCalls)),
+    () => {
+      const { keys, oldCalls } = traffic;
+      const oldKeys = oldCalls.flatMap(({ key, ifAccepted = [] }) => [
+        key,
+        ...ifAccepted.map((one) => one.key),
+      ]);
+      const perKey = invariants.filter(({ kind, forEachKey }) => kind === 'always' && forEachKey);
+      return oneAfterTheOther(
+        new FinalChecks(invariants, keys),
+        oneAfterTheOther(new OldKeys(oldCalls), new FinalChecks(perKey, [...new Set(oldKeys)])),
+      );
+    },
   );
 
 /** The first generator must not be done while any of its operations is in progress. */

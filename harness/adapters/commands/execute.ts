@@ -93,6 +93,14 @@ const BROKEN = new RegExp(
     .map(({ source }) => source)
     .join('|'),
 );
+/**
+ * Matches the errors of a program that has stumbled over a mistake of its own, or over a response that it did not
+ * expect. As in an invariant, such an error is not an assertion about the system.
+ */
+const STUMBLED =
+  /^(Key|Index|Type|Attribute|UnboundLocal|ZeroDivision|FileNotFound|Permission|Range)Error\b|^Error: ENOENT|^\S+: (option \S+ is unknown|(unrecognized|invalid|unknown) option)/;
+/** Matches the report of an error that ended a thread, which does not affect the exit code in Python or Java. */
+const DEAD_THREAD = /^Exception in thread /;
 /** Matches the words before an HTTP status in a message, in JSON or in the dump of an object. */
 const BEFORE_STATUS = `returned error:|HTTP Error|HTTP/[\\d.]+|^ +actual:|\\b(http_?)?status([ _]?code)?["']?[:=]?`;
 const ROUTINE_STATUS = ROUTINE_STATUSES.join('|');
@@ -198,7 +206,10 @@ export function meaningOf(ending: Ending): Meaning {
       'late',
       'did not finish in time and was killed (use --with wait=SECONDS to allow more time)',
     );
-  const broken = lines.findLast((line) => (code === 0 ? SHELL_ERROR : BROKEN).test(line.slice(0, 1000)));
+  const lastLike = (pattern: RegExp) => lines.findLast((line) => pattern.test(line.slice(0, 1000)));
+  // Any error may be the consequence of a service that could not be reached.
+  const stumbled = lines.some(isUnreachable) ? undefined : lastLike(code === 0 ? DEAD_THREAD : STUMBLED);
+  const broken = lastLike(code === 0 ? SHELL_ERROR : BROKEN) ?? stumbled;
   if (code === 0 && broken === undefined) return meaning('ok', ended);
   if (broken !== undefined || code === 126 || code === 127)
     return meaning('broken', `could not be run properly and ${ended}`, broken ?? errorLine(lastLines));

@@ -160,3 +160,16 @@ test('a swarm damages files only if the system tolerates that, and only on the l
   expect(await faultsOf('nats', 2)).toEqual([]);
   expect(await faultsOf('raft', 3)).toEqual([]);
 });
+
+test('most tests on real nodes are light, unless they run transactions or the user gives a rate', async () => {
+  const etcd = await loadSystem('etcd');
+  const ratesOf = async (given: TestOptions) => {
+    const tests = divideRealSwarm({ nemesis: 'swarm', time: 120_000, seed: 1, ...given });
+    return await Promise.all(tests.map(async (one) => (await drawOptions(etcd, one, one.seed ?? 0)).rate));
+  };
+  for (const nodes of [1, 3]) {
+    expect(await ratesOf({ nodes, workload: 'set' })).toEqual([undefined, undefined, 50, 50]);
+    expect(new Set(await ratesOf({ nodes, workload: 'list-append' }))).toEqual(new Set([undefined]));
+    expect(new Set(await ratesOf({ nodes, workload: 'set', rate: 200 }))).toEqual(new Set([200]));
+  }
+});

@@ -138,6 +138,8 @@ function api() {
       return behavior === 'old-orders-expire'
         ? [410, 'the order has expired']
         : [500, 'the archive is offline'];
+    if (resource === 'payments' && behavior === 'drops-old-paid' && (await ask('get', key))[1].newer > 25)
+      return await ask('delete', key).then(() => [200, 'paid']);
     if (resource === 'payments' && behavior === 'payments-get-lost' && ++requests % 4 === 0)
       return [404, 'no such order'];
     if (resource === 'payments')
