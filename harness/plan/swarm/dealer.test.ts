@@ -73,3 +73,19 @@ test('ten tests miss less than half as many pairs of values as ten independent t
     );
   expect(missing(false)).toBeLessThan(missing(true) / 2);
 });
+
+test('every value occurs in every group, as soon as the group has as many tests as there are values', () => {
+  fc.assert(
+    fc.property(fc.nat(), fc.array(fc.boolean(), { minLength: 6, maxLength: 12 }), (seed, groups) => {
+      const [dealer, random] = [new Dealer(), seeded(seed)];
+      const dealt = groups.map((group) => {
+        dealer.enter(group);
+        const value = dealer.pick('setting', ['a', 'b', 'c'], random);
+        dealer.nextTest();
+        return { group, value };
+      });
+      for (const tests of Map.groupBy(dealt, ({ group }) => group).values())
+        expect(new Set(tests.slice(0, 3).map(({ value }) => value)).size).toBe(Math.min(3, tests.length));
+    }),
+  );
+});

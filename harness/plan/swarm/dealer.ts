@@ -15,7 +15,17 @@ type Hand = Map<string, unknown>;
  */
 export class Dealer {
   readonly #earlier: Hand[] = [];
+  readonly #groups = new Map<Hand, unknown>();
   #current: Hand = new Map();
+  #group: unknown;
+
+  /**
+   * Puts the current test into a group. The settings that are chosen afterward are dealt from decks that only this group
+   * uses, so that every value occurs in every group.
+   */
+  enter(group: unknown): void {
+    this.#group = group;
+  }
 
   /**
    * Chooses the value of a setting for the current test. `random` breaks ties, so in the first test the result equals
@@ -27,7 +37,8 @@ export class Dealer {
     const setting = JSON.stringify([name, choices]);
     const uses = this.#earlier.filter((hand) => hand.has(setting));
     const deck = [...choices];
-    for (const hand of uses.slice(uses.length - (uses.length % choices.length)))
+    const dealt = uses.filter((hand) => this.#group === undefined || this.#groups.get(hand) === this.#group);
+    for (const hand of dealt.slice(dealt.length - (dealt.length % choices.length)))
       deck.splice(deck.indexOf(hand.get(setting) as T), 1);
     const costs = deck.map((value) => this.#repetition(uses.filter((hand) => hand.get(setting) === value)));
     const lowest = Math.min(...costs);
@@ -39,7 +50,9 @@ export class Dealer {
   /** Ends the current test. Later calls of {@link pick} choose the settings of the next test. */
   nextTest(): void {
     this.#earlier.push(this.#current);
+    this.#groups.set(this.#current, this.#group);
     this.#current = new Map();
+    this.#group = undefined;
   }
 
   /**

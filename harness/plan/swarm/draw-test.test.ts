@@ -109,22 +109,25 @@ test('a system can add variations to a workload, and replace the workload’s ow
   expect(new Set(drawn)).toEqual(new Set(['0 7', '0.1 7']));
 });
 
-test('the first tests of a swarm on real nodes use every value of every setting', async () => {
+test('a swarm on real nodes uses every value of every setting, both with maintenance and without it', async () => {
   const system = await loadSystem('postgresql');
   for (let seed = 0; seed < 10; seed++) {
     const swarm = { nemesis: 'swarm', workload: 'list-append', nodes: 1, time: 300_000, seed };
     const tests = await Promise.all(
       divideRealSwarm(swarm).map((one) => drawTest(system, one, one.seed ?? 0)),
     );
-    const expectDealt = (values: readonly unknown[], valueOf: (one: DrawnTest) => unknown): void =>
-      expect(tests.slice(0, values.length).map(valueOf).map(String).toSorted()).toEqual(
-        values.map(String).toSorted(),
-      );
+    const groups = [...Map.groupBy(tests, ({ role }) => role.favorsMaintenance).values()];
+    expect(groups.map(({ length }) => length)).toEqual([5, 5]);
+    const expectDealt = (values: readonly unknown[], valueOf: (one: DrawnTest) => unknown): void => {
+      for (const group of groups)
+        expect(group.slice(0, values.length).map(valueOf).map(String).toSorted()).toEqual(
+          values.map(String).toSorted(),
+        );
+    };
     for (const [name, { variations }] of Object.entries(system.options ?? {}))
       if (typeof variations === 'object') expectDealt(variations, (one) => one.options.options?.[name]);
     for (const [name, values] of Object.entries(system.workloads?.['list-append']?.variations ?? {}))
       expectDealt(values, (one) => one.options.with?.[name]);
-    expectDealt([true, false], (one) => one.role.favorsMaintenance);
   }
 });
 

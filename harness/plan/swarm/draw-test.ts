@@ -73,6 +73,8 @@ async function dealTest(
   const inCluster = roleOf(ofCluster, seed, position);
   const favorsMaintenance =
     !isSimulated && dealer.pick('maintenance', [true, false], seeded(seed).fork('maintenance'));
+  // Maintenance has bugs of its own, so each setting should be tried both with it and without it.
+  if (system.admin !== undefined) dealer.enter(favorsMaintenance);
   // In the simulation, all tests of a tour share a workload and system options, because these determine which faults
   // are tolerated. A swarm on real nodes has too few tests to spend a whole tour on one workload.
   const { faults } = inCluster;
