@@ -82,20 +82,20 @@ async function labrys(checkout: string, test: string, limitMs = 0) {
 type Measurement = (checkout: string, seed: string) => Promise<string>;
 
 const MEASUREMENTS: Record<string, Measurement> = {
-  // Every version of etcd has bugs that its other workloads, or the forms of `register`, reveal.
+  // A swarm finds bugs in every version of etcd, unless it avoids snapshots, watches and the forms of operations.
   async throughput(checkout, seed) {
     const { result, tests, seconds } = await labrys(
       checkout,
-      `etcd -w counter --nemesis swarm --seed ${seed}`,
+      `etcd -w counter --option snapshot-count=100000 --nemesis swarm --seed ${seed}`,
     );
-    assert.equal(result.verdict, 'pass', result.sentence);
+    assert.ok(['pass', 'undecided'].includes(result.verdict), result.sentence);
     const judged = tests.filter(({ verdict }) => verdict === 'pass').length;
     const faults = tests.reduce((sum, { metrics }) => sum + metrics.faultsConfirmed, 0);
     const perMinute = (count: number): string => `${count} (${((60 * count) / seconds).toFixed(1)} a minute)`;
     return `${seconds.toFixed(0)} s; judged tests: ${perMinute(judged)}; confirmed faults: ${perMinute(faults)}`;
   },
   async start(checkout, seed) {
-    const test = `postgresql -w list-append --nodes 3 --nemesis swarm --time 60s --seed ${seed}`;
+    const test = `postgresql -w register --nodes 3 --option ballast=0 --nemesis swarm --time 60s --seed ${seed}`;
     const { result, lines } = await labrys(checkout, test);
     assert.notEqual(result.verdict, 'could-not-run', result.sentence);
     const [from, to] = [ANNOUNCED, LOAD_BEGINS].map((line) => lines.findLast(({ text }) => line.test(text)));

@@ -7,7 +7,7 @@ const [LIGHT, HEAVY] = [true, false];
 test.each([
   ['any test starts if none is running', 1, [], 5, HEAVY, true],
   ['light tests share two cores', 2, [LIGHT, LIGHT], 0.8, LIGHT, true],
-  ['part of the cores stays free', 2, [LIGHT, LIGHT, LIGHT], 1.3, LIGHT, false],
+  ['part of the cores stays free', 2, [LIGHT, LIGHT, LIGHT], 1.4, LIGHT, false],
   ['other programs count', 2, [LIGHT], 1.1, LIGHT, false],
   ['a heavy test waits for the light ones', 4, [LIGHT], 0.1, HEAVY, false],
   ['nothing joins a heavy test, even while it is idle', 4, [HEAVY], 0.1, LIGHT, false],
@@ -20,7 +20,7 @@ test.each([
 test.each([
   ['nothing is known about a test that is starting', [LIGHT], 0.1, false],
   ['a test may start while another waits for its nodes', [LIGHT, LIGHT], 0.5, true],
-  ['room is kept for a test that is starting', [LIGHT, LIGHT], 0.6, false],
+  ['room is kept for a test that is starting', [LIGHT, LIGHT], 0.7, false],
 ])('%s', (_, areLight, busyProcessors, expected) => {
   const usage = { areLight, starting: 1, busyProcessors, usedBytes: GB, freeBytes: 8 * GB };
   expect(hasRoom(2, usage, LIGHT)).toBe(expected);

@@ -10,7 +10,7 @@ import type { Plan } from '../record/plan.ts';
  */
 export const HEAVY_PROCESSORS = 4;
 /** Light tests are added until they would use this share of the cores. The rest is for restarts, checks and reports. */
-const USABLE_SHARE = 0.8;
+const USABLE_SHARE = 0.9;
 /** The memory that must remain free, in bytes. */
 const SPARE_BYTES = 2 ** 30;
 /** How long the use of the cores is measured, in milliseconds. */

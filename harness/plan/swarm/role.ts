@@ -22,6 +22,11 @@ export type SwarmStep =
 
 /** The highest rate of a light test on real nodes, in operations per second. */
 export const LIGHT_RATE = 50;
+/**
+ * Returns the number of clients in a light test. A fault leaves each blocked client with an unknown outcome, and too many
+ * of those among few operations would make the test undecided.
+ */
+export const lightClients = (nodes: number): number => nodes + 3;
 
 /** The order of the tests in one kind of swarm. */
 export interface Order {
