@@ -39,7 +39,15 @@ const lonely = (folder: string, number: number): string =>
   `${join(folder, 'lonely.mjs')} --runtime sim --time 500ms --rate ${number}`;
 const correct = 'raft --runtime sim --time 4s --rate 100';
 
-const read = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
+/** Returns the empty string for a missing file. A nightly run may remove an outdated report at any moment. */
+function read(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return '';
+    throw error;
+  }
+}
 /** Returns the distinct test numbers that appear in a string. A test's number is its `--rate`. */
 const numbersIn = (text: string): readonly number[] =>
   [...new Set([...text.matchAll(/--rate (\d{3})/g)].map(([, number]) => Number(number)))]

@@ -86,14 +86,18 @@ test.skipIf(noNamespaces)(
 test.for([
   ['raft', '--bug', 'stale-read', '--nemesis', 'partition,kill,pause'],
   ['causal', '--bug', 'reads-before-own-writes', '--nemesis', 'partition', '--model', 'sessions'],
-])('a long simulated run of %s announces a violation too, and a kill does not lose it', async (bug) => {
-  using results = scratch();
-  const options = ['--seed', '1', '--runtime', 'sim', '--time', '1h', '--results', results.path];
-  const run = start(['test', ...bug, ...options]);
-  await run.printed(/^Violation: .* The run continues\. Press[^]*^ +\d+ s .* ✗ violation/m);
-  run.process.kill('SIGKILL');
-  await run.finished;
-  const [history] = globSync(join(results.path, '2*/history.jsonl'));
-  const { code, stdout } = await labrys('check', dirname(history as string));
-  expect([code, stdout]).toEqual([1, expect.stringContaining(`✗ ${bug[0]}`)]);
-});
+])(
+  'a long simulated run of %s announces a violation too, and a kill does not lose it',
+  { tags: 'exhaustive' },
+  async (bug) => {
+    using results = scratch();
+    const options = ['--seed', '1', '--runtime', 'sim', '--time', '1h', '--results', results.path];
+    const run = start(['test', ...bug, ...options]);
+    await run.printed(/^Violation: .* The run continues\. Press[^]*^ +\d+ s .* ✗ violation/m);
+    run.process.kill('SIGKILL');
+    await run.finished;
+    const [history] = globSync(join(results.path, '2*/history.jsonl'));
+    const { code, stdout } = await labrys('check', dirname(history as string));
+    expect([code, stdout]).toEqual([1, expect.stringContaining(`✗ ${bug[0]}`)]);
+  },
+);

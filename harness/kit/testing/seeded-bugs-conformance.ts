@@ -15,6 +15,8 @@ const SHORT_TIME = '20s';
  * seeds.
  */
 const CLEAN_TIME = '15s';
+/** How many of a protocol's bugs are searched for in every run of the tests. The other searches are `exhaustive`. */
+const IN_EVERY_RUN = 3;
 
 /**
  * Defines tests that check a protocol's bug catalog in the simulation. Each bug and flaw must show up as one of the
@@ -32,23 +34,24 @@ export function seededBugsConformance(system: System, catalog: BugCatalog): void
     const reproductions = Object.keys({ ...bugs, ...flaws });
     const trials = clean.map((trial) => [JSON.stringify(trial), trial] as const);
 
-    test.each(reproductions)('%s is found', async (reproduction) => {
-      const entry: Reproduction & { about?: string } =
-        { ...bugs, ...flaws }[reproduction] ?? expect.unreachable();
-      const { shows, about: _, ...trial } = entry;
-      const bug = Object.hasOwn(bugs, reproduction) ? reproduction : undefined;
-      for (let seed = 1; seed <= SEEDS; seed++) {
-        const short = { time: SHORT_TIME, ...trial };
-        const { verdicts, kinds, violations } = await simulatedTrial(name, short, seed, bug);
-        if (violations.some((kind) => shows.includes(kind))) return;
-        if (!verdicts.some(({ valid }) => valid === false)) continue;
-        expect({ seed, kinds, expected: kinds.some((kind) => shows.includes(kind)) }).toMatchObject({
-          expected: true,
-        });
-        return;
-      }
-      expect.unreachable(`not found with ${SEEDS} seeds`);
-    });
+    for (const [index, reproduction] of reproductions.entries())
+      test(`${reproduction} is found`, { tags: index < IN_EVERY_RUN ? [] : ['exhaustive'] }, async () => {
+        const entry: Reproduction & { about?: string } =
+          { ...bugs, ...flaws }[reproduction] ?? expect.unreachable();
+        const { shows, about: _, ...trial } = entry;
+        const bug = Object.hasOwn(bugs, reproduction) ? reproduction : undefined;
+        for (let seed = 1; seed <= SEEDS; seed++) {
+          const short = { time: SHORT_TIME, ...trial };
+          const { verdicts, kinds, violations } = await simulatedTrial(name, short, seed, bug);
+          if (violations.some((kind) => shows.includes(kind))) return;
+          if (!verdicts.some(({ valid }) => valid === false)) continue;
+          expect({ seed, kinds, expected: kinds.some((kind) => shows.includes(kind)) }).toMatchObject({
+            expected: true,
+          });
+          return;
+        }
+        expect.unreachable(`not found with ${SEEDS} seeds`);
+      });
 
     test.each(trials)('the correct protocol passes %s', async (_, trial) => {
       const short = { ...trial, time: CLEAN_TIME };

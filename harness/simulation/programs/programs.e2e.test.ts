@@ -114,32 +114,36 @@ test('damaged files are confirmed', async () => {
   expect([metrics.faults > 0, metrics.faultsConfirmed]).toEqual([true, metrics.faults]);
 });
 
-test('a search reuses threads, but not for a program that is changed by that', async () => {
-  const search = async (bug: string): Promise<readonly Run[]> => {
-    const runs = [];
-    const threads = new ThreadPolicy();
-    for (const seed of [1, 2, 1]) {
-      const options = {
-        runtime: 'sim',
-        bug,
-        seed,
-        time: 2000,
-        rate: 20,
-        nemesis: 'power-failure',
-        quorum: 'always',
-      } as const;
-      runs.push(await threads.tryTest(await prepare(log, options)));
-    }
-    return runs;
-  };
-  const [first, , again] = await search('no-sync');
-  expect(first?.result.checks.map(({ valid }) => valid)).toContain(false);
-  expect(String(again?.source)).toBe(String(first?.source));
-  for (const { result } of await search('knows-its-thread'))
-    expect(result.checks.map(({ valid }) => valid)).toEqual([true]);
-  for (const { result } of await search('hides-in-its-thread'))
-    expect(result.checks.map(({ valid }) => valid)).toEqual([false]);
-});
+test(
+  'a search reuses threads, but not for a program that is changed by that',
+  { tags: 'exhaustive' },
+  async () => {
+    const search = async (bug: string): Promise<readonly Run[]> => {
+      const runs = [];
+      const threads = new ThreadPolicy();
+      for (const seed of [1, 2, 1]) {
+        const options = {
+          runtime: 'sim',
+          bug,
+          seed,
+          time: 2000,
+          rate: 20,
+          nemesis: 'power-failure',
+          quorum: 'always',
+        } as const;
+        runs.push(await threads.tryTest(await prepare(log, options)));
+      }
+      return runs;
+    };
+    const [first, , again] = await search('no-sync');
+    expect(first?.result.checks.map(({ valid }) => valid)).toContain(false);
+    expect(String(again?.source)).toBe(String(first?.source));
+    for (const { result } of await search('knows-its-thread'))
+      expect(result.checks.map(({ valid }) => valid)).toEqual([true]);
+    for (const { result } of await search('hides-in-its-thread'))
+      expect(result.checks.map(({ valid }) => valid)).toEqual([false]);
+  },
+);
 
 test('a bug that a reused thread hides is found although the first test has no restart', async () => {
   const verdicts = [];
@@ -216,15 +220,19 @@ test('a test of a swarm that cannot run is recorded', async () => {
 test.each([
   ['fails-at-first', /swarm failed, but its seed does not reproduce that result/],
   ['fails-at-last', /swarm passed, but its seed does not reproduce that result/],
-])('a swarm has no verdict if its recorded run has another one: %s', async (bug, error) => {
-  using folder = scratch();
-  const swarm =
-    '--runtime sim --nemesis swarm --time 30s --nodes 1 --rate 10 --option tolerates=nothing --seed 1 --bug'.split(
-      ' ',
-    );
-  const { code, stderr } = await start(['test', log, ...swarm, bug, '--results', folder.path]).finished;
-  expect([code, stderr]).toEqual([3, expect.stringMatching(error)]);
-});
+])(
+  'a swarm has no verdict if its recorded run has another one: %s',
+  { tags: 'exhaustive' },
+  async (bug, error) => {
+    using folder = scratch();
+    const swarm =
+      '--runtime sim --nemesis swarm --time 30s --nodes 1 --rate 10 --option tolerates=nothing --seed 1 --bug'.split(
+        ' ',
+      );
+    const { code, stderr } = await start(['test', log, ...swarm, bug, '--results', folder.path]).finished;
+    expect([code, stderr]).toEqual([3, expect.stringMatching(error)]);
+  },
+);
 
 test('if the beginning differs when it is repeated, the first lines say so', async () => {
   using folder = scratch();

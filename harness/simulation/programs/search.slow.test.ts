@@ -30,17 +30,21 @@ async function runAll(tests: readonly TestOptions[]): Promise<readonly Run[]> {
   return runs;
 }
 
-test('a correct server passes, although scenarios cut its power and break its disk', async () => {
-  const scenarios = testsOf().filter(
-    ({ seed = 0, position }) => roleOf(programs, seed, position).faults === 'scenario',
-  );
-  const runs = await runAll(scenarios.slice(0, 10));
-  expect(runs.map(({ result }) => result.verdict)).not.toContain('violation');
-  const steps = runs.flatMap(({ annotations }) => annotations.filter(({ name }) => name === 'step'));
-  expect([...new Set(steps.map(({ what }) => what.split(' ')[0]))]).toEqual(
-    expect.arrayContaining(['kill', 'power-failure', 'torn-writes', 'lost-names', 'disk-error']),
-  );
-});
+test(
+  'a correct server passes, although scenarios cut its power and break its disk',
+  { tags: 'exhaustive' },
+  async () => {
+    const scenarios = testsOf().filter(
+      ({ seed = 0, position }) => roleOf(programs, seed, position).faults === 'scenario',
+    );
+    const runs = await runAll(scenarios.slice(0, 10));
+    expect(runs.map(({ result }) => result.verdict)).not.toContain('violation');
+    const steps = runs.flatMap(({ annotations }) => annotations.filter(({ name }) => name === 'step'));
+    expect([...new Set(steps.map(({ what }) => what.split(' ')[0]))]).toEqual(
+      expect.arrayContaining(['kill', 'power-failure', 'torn-writes', 'lost-names', 'disk-error']),
+    );
+  },
+);
 
 test('the tour of a swarm has time to attempt every kind of fault, and most of its planned faults', async () => {
   const toykv = join(import.meta.dirname, '../../../examples/toykv/system.ts');
