@@ -94,10 +94,10 @@ const BROKEN = new RegExp(
     .join('|'),
 );
 /**
- * Matches the errors of a program that has stumbled over a mistake of its own, or over a response that it did not
+ * Matches the errors of a program that has a mistake of its own, or that has received a response that it did not
  * expect. As in an invariant, such an error is not an assertion about the system.
  */
-const STUMBLED =
+const OWN_ERROR =
   /^(Key|Index|Type|Attribute|UnboundLocal|ZeroDivision|FileNotFound|Permission|Range)Error\b|^Error: ENOENT|^\S+: (option \S+ is unknown|(unrecognized|invalid|unknown) option)/;
 /** Matches the report of an error that ended a thread, which does not affect the exit code in Python or Java. */
 const DEAD_THREAD = /^Exception in thread /;
@@ -208,8 +208,8 @@ export function meaningOf(ending: Ending): Meaning {
     );
   const lastLike = (pattern: RegExp) => lines.findLast((line) => pattern.test(line.slice(0, 1000)));
   // Any error may be the consequence of a service that could not be reached.
-  const stumbled = lines.some(isUnreachable) ? undefined : lastLike(code === 0 ? DEAD_THREAD : STUMBLED);
-  const broken = lastLike(code === 0 ? SHELL_ERROR : BROKEN) ?? stumbled;
+  const ownError = lines.some(isUnreachable) ? undefined : lastLike(code === 0 ? DEAD_THREAD : OWN_ERROR);
+  const broken = lastLike(code === 0 ? SHELL_ERROR : BROKEN) ?? ownError;
   if (code === 0 && broken === undefined) return meaning('ok', ended);
   if (broken !== undefined || code === 126 || code === 127)
     return meaning('broken', `could not be run properly and ${ended}`, broken ?? errorLine(lastLines));

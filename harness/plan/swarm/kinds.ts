@@ -105,9 +105,14 @@ export const realCluster: SwarmKind = {
   cycle: [
     'any',
     'mix',
-    ...(['tour', 'scenario', 'mix', 'tour', 'scenario', 'tour', 'mix', 'tour'] as const).map(
-      (step) => `light ${step}` as const,
-    ),
+    'light tour',
+    'light scenario',
+    'light mix',
+    'light tour',
+    'light scenario',
+    'light tour',
+    'light mix',
+    'light tour',
   ],
   any: { scenario: 0.65, tour: 0 },
   tourPart: (index) => ({ part: index % 4, parts: 4 }),
