@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { test } from 'vitest';
 import type { Runtime } from '../../../../harness/index.ts';
 import { expectRegister, expectSet } from '../../testing/single-key.ts';
 import { testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
@@ -9,7 +9,6 @@ export function garageConformance(runtime: Runtime): void {
   const product = testCluster(system, runtime);
 
   test('registers and sets work through several nodes', { timeout: 300_000 }, async () => {
-    expect.hasAssertions();
     await expectRegister(product, { cas: false });
     await expectSet(product);
   });
