@@ -27,12 +27,29 @@ const SLOW_STREAKS = [
  * step may take effect only after a while.
  */
 const MAX_REFUSALS = 5;
+/** A quota that is used up refuses many calls in a row, but it admits at least this many when it is renewed. */
+const BURST = 3;
 /** If a particular client has not asked for its probe after this many nanoseconds, it is gone, and any client will do. */
 const ABSENT_NS = 2e9;
 
 /** Returns whether a call was rejected in an abnormal way that leaves its client and the client's session in use. */
 export const isAbnormalRejection = ({ type, isUnsent, isRefused }: Observation<Operations>): boolean =>
   type === 'fail' && !isUnsent && !isRefused;
+
+/** An action is normally accepted if it succeeds this many times before its first refusal. */
+const FIRST_SUCCESSES = 10;
+
+/** Learns from the beginning of the load which actions the healthy system refuses from time to time. */
+export class EarlyRefusals {
+  readonly actions = new Set<string>();
+  readonly #successes = new Map<string, number>();
+
+  observe({ type, f, isRefused }: Observation<Operations>): void {
+    const successes = this.#successes.get(f) ?? 0;
+    if (type === 'ok') this.#successes.set(f, successes + 1);
+    else if (isRefused && successes < FIRST_SUCCESSES) this.actions.add(f);
+  }
+}
 
 /** The output of a successful {@link Probe}. */
 export interface ProbeOutput {
@@ -47,6 +64,7 @@ export interface RecoveryOptions {
    */
   readonly steps: ReadonlyMap<string, readonly string[]>;
   readonly newKey: () => Key;
+  readonly earlyRefusals: EarlyRefusals;
   /** The maximum number of calls that are in progress at the same time. */
   readonly concurrency: number;
   /**
@@ -64,6 +82,8 @@ interface Attempts {
   key: Key | undefined;
   /** The number of times that the current step was refused on the current key. */
   refusals: number;
+  /** True if the latest call failed, so that the next one comes after a pause. */
+  hasPaused: boolean;
   /** The number of answers since the last error, and the time of the first of them. */
   streak: number;
   since: number;
@@ -131,6 +151,7 @@ export class RecoveryProbes implements OperationGenerator<Operations> {
   #succeeded(attempts: Attempts, { replicas }: ProbeOutput): void {
     const { probe, steps } = attempts;
     attempts.refusals = 0;
+    attempts.hasPaused = false;
     attempts.dueAt = this.#now;
     if (++attempts.step < steps.length) return void this.#waiting.push(attempts);
     if (probe.process !== undefined) return;
@@ -144,16 +165,23 @@ export class RecoveryProbes implements OperationGenerator<Operations> {
       this.#waiting.push({ ...attempts, step: 0, key: undefined });
   }
 
-  /** A normal refusal does not end a streak, because a healthy system may refuse some requests, or limit their rate. */
+  /**
+   * A normal refusal does not end a streak, because a healthy system may refuse some requests, or limit their rate. The
+   * exception is an action that used to be accepted under the full load, and is now refused even after a pause, without
+   * having had a {@link BURST}.
+   */
   #failed(attempts: Attempts, event: Observation<Operations>): void {
-    const { type, process, isUnsent, isRefused } = event;
+    const { type, process, f, isUnsent, isRefused } = event;
     if (this.#options.rejected && isAbnormalRejection(event)) this.#probe(process, attempts.probe);
     const keepsKey = type === 'fail' && !isUnsent && attempts.step > 0 && attempts.refusals++ < MAX_REFUSALS;
-    const endsStreak = !keepsKey && !isRefused && attempts.streak > 0;
+    const isThrottled =
+      attempts.hasPaused && attempts.streak < BURST && !this.#options.earlyRefusals.actions.has(f);
+    const endsStreak = !keepsKey && (!isRefused || isThrottled) && attempts.streak > 0;
     this.#waiting.push({
       ...attempts,
       ...(!keepsKey && { step: 0, key: undefined, refusals: 0 }),
       ...(endsStreak && { streak: 0, relapses: attempts.relapses + 1 }),
+      hasPaused: true,
       dueAt: this.#now + RETRY_NS,
     });
   }
@@ -165,6 +193,7 @@ const attemptsAt = (probe: Probe, steps: readonly string[]): Attempts => ({
   step: 0,
   key: undefined,
   refusals: 0,
+  hasPaused: false,
   streak: 0,
   since: 0,
   relapses: 0,

@@ -82,6 +82,31 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     says: /no fault explains.* returned 500/,
   },
   {
+    behavior: 'reads-stay-flaky',
+    workload: 'retries',
+    about: 'The same happens after a restart, and the invariant repeats its request until it succeeds.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /no fault explains.* returned 500/,
+  },
+  {
+    behavior: 'writes-stay-flaky',
+    workload: 'retries',
+    about:
+      'After a restart, every third order gets 500 for good, and the action repeats it until it succeeds.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /returned 500/,
+  },
+  {
+    behavior: 'stays-throttled',
+    about:
+      'After the database has restarted, seven of eight orders get 429 for good, however slowly they come.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /order no longer worked .* returned 429/,
+  },
+  {
     behavior: 'reads-hang',
     about: 'After the database has restarted, every tenth read hangs for good.',
     restarts: true,
@@ -323,6 +348,18 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     behavior: 'plain',
     workload: 'carts',
     about: 'An action returns an object that later calls change, and an invariant changes its copy too.',
+    verdict: 'pass',
+  },
+  {
+    behavior: 'has-quota',
+    about: 'Each API server accepts 15 orders in ten seconds, and answers 429 to the others.',
+    verdict: 'pass',
+  },
+  {
+    behavior: 'sheds-load',
+    workload: 'retries',
+    about: 'An action repeats the orders that get a 503 that is listed in `expectedErrors`.',
+    restarts: true,
     verdict: 'pass',
   },
   rests(409),

@@ -60,6 +60,7 @@ export async function startApplication(
   const random = seeded(run.seed).fork('clients');
   await setUp(definition, run);
   const log = new CallLog();
+  const handled = new HandledErrors();
   const replicasOf = new Map(Object.keys(definition.actions).map((name) => [name, new Replicas()]));
 
   const perform = async (action: string, place: Place, call: Call): Promise<unknown> => {
@@ -96,6 +97,7 @@ export async function startApplication(
       const missing = prerequisites.find((name) => !Object.hasOwn(earlier, name));
       if (missing !== undefined) throw new NotApplied(`${missing} has not succeeded on this key`);
       const result = await resultOfAction(() => definition.actions[action]?.(context), exchanges, isNormal);
+      if (probe && probe.oldKey === undefined) handled.rethrow([action, probe], [exchanges]);
       end('ok', result);
       if (probe) return { replicas: replicas.working, result };
       replicas.count(routes.chosen, 'accepted');
@@ -120,8 +122,10 @@ export async function startApplication(
     const { key, signal } = call;
     const calls = log.viewFromNow(key);
     const stream = random.fork(`${invariant.name} ${key} ${time.now()}`);
+    const all: Exchanges[] = [];
     const evaluateWith = (routes: Routes): Promise<Evaluation> => {
       const exchanges = new Exchanges();
+      all.push(exchanges);
       return evaluation(invariant, exchanges, {
         ...servicesFor(services, { random: stream.fork('values'), signal }, routes, exchanges),
         get node() {
@@ -150,6 +154,7 @@ export async function startApplication(
       if (result.status === 'fulfilled' && result.value !== true)
         return { ...result.value, violated: `at ${others[i]}, ${result.value.violated}` };
     for (const result of results) if (result.status === 'rejected') throw result.reason as Error;
+    handled.rethrow([invariant.name, key], all);
     return true;
   };
   /** Adds the requests on a key to a failed evaluation, so that the report can show them. */
@@ -188,6 +193,27 @@ export async function startApplication(
       ]) as Awaited<ReturnType<StartedWorkload['open']>>;
     },
   };
+}
+
+/**
+ * Brings the server errors that a function has handled itself into the history, where they need an explanation. Retries
+ * and fallbacks would otherwise hide an application that has not recovered. It is meant for the final phase, which
+ * repeats a call that ends with an error.
+ */
+class HandledErrors {
+  readonly #thrown = new Set<string>();
+
+  /**
+   * Throws the first server error of a call that has succeeded. The repetition of that call, which has the same
+   * `identity`, is left alone, so that the final phase can end even if the errors are frequent and expected.
+   */
+  rethrow(identity: readonly unknown[], exchanges: readonly Exchanges[]): void {
+    const id = JSON.stringify(identity);
+    const [error] = exchanges.flatMap(({ serverError }) => serverError ?? []);
+    if (this.#thrown.delete(id) || error === undefined) return;
+    this.#thrown.add(id);
+    throw error;
+  }
 }
 
 /** The statuses with which an application says that another request for the same key is in progress. */

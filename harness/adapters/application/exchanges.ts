@@ -60,6 +60,8 @@ export class Exchanges {
   readonly statuses = new Set<number>();
   /** The first error response that speaks of damaged data. A successful retry does not make up for it. */
   damage: StatusError | undefined;
+  /** The first response with a status of 500 or higher, even if the function has handled it. */
+  serverError: StatusError | undefined;
   /** False as long as it is certain that the call has not changed anything. */
   mayHaveWritten = false;
   /** The writes that have been sent and have not ended yet. They may still take effect. */
@@ -126,7 +128,9 @@ export class Exchanges {
 
   #markUnanswered(id: string | symbol, request: Request, error: unknown): void {
     this.#unanswered.set(id, { error, isWrite: !isRead(request) });
-    if (error instanceof StatusError && soundsLikeDamage(error.message)) this.damage ??= error;
+    if (!(error instanceof StatusError)) return;
+    if (error.status >= 500) this.serverError ??= error;
+    if (soundsLikeDamage(error.message)) this.damage ??= error;
   }
 
   /** Returns the promise of a request, and remembers it for {@link untilAllEnded}. */

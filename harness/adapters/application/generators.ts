@@ -1,7 +1,14 @@
 import type { Key, Operations } from 'knossos-js';
 import { AFTERMATH_NS } from 'knossos-js/authoring';
 import type { Invocation, Observation, OperationGenerator, Property, Turn } from '../../workload.ts';
-import { isAbnormalRejection, PATIENCE_NS, RecoveryProbes, RETRY_NS, STREAK } from '../recovery.ts';
+import {
+  EarlyRefusals,
+  isAbnormalRejection,
+  PATIENCE_NS,
+  RecoveryProbes,
+  RETRY_NS,
+  STREAK,
+} from '../recovery.ts';
 import { OldKeys, type OldCall } from './old-keys.ts';
 
 type Next = Invocation<Operations> | 'wait' | 'done';
@@ -42,6 +49,7 @@ export class Traffic implements OperationGenerator<Operations> {
   readonly steps = new Map<string, readonly string[]>();
   /** Maps each process whose latest action was rejected, possibly because of its session, to that action. */
   readonly rejected = new Map<number, string>();
+  readonly earlyRefusals = new EarlyRefusals();
   /** The actions that have succeeded on each key, in order, and those that may have taken effect on it. */
   readonly #actionsOn = new Map<Key, { readonly succeeded: Set<string>; readonly possible: string[] }>();
   readonly #actions: readonly string[];
@@ -125,6 +133,7 @@ export class Traffic implements OperationGenerator<Operations> {
   observe(event: Observation<Operations>): void {
     const { type, process, f, key } = event;
     if (key === undefined || !this.#actions.includes(f as string)) return;
+    this.earlyRefusals.observe(event);
     if (isAbnormalRejection(event)) this.rejected.set(process, f as string);
     else if (type !== 'invoke') this.rejected.delete(process);
     this.#learnSteps(type, f as string, key);
@@ -181,6 +190,7 @@ export const finalOperations = (
     {
       steps: traffic.steps,
       newKey: () => traffic.newKey(),
+      earlyRefusals: traffic.earlyRefusals,
       concurrency: Infinity,
       rejected: traffic.rejected,
     },

@@ -2,7 +2,7 @@
 import type { Operations } from 'knossos-js';
 import type { Random } from '../../random.ts';
 import type { Invocation, Observation, OperationGenerator, Turn } from '../../workload.ts';
-import { PATIENCE_NS, RecoveryProbes, RETRY_NS } from '../recovery.ts';
+import { EarlyRefusals, PATIENCE_NS, RecoveryProbes, RETRY_NS } from '../recovery.ts';
 
 export const ROLES = [
   'first',
@@ -64,6 +64,7 @@ const ANYTIME_SHARE = 0.25;
 export class Drivers implements OperationGenerator<Operations> {
   /** The driver commands that have succeeded, except for a `singleton_driver_` command, which runs only once. */
   readonly repeatable = new Set<string>();
+  readonly earlyRefusals = new EarlyRefusals();
   readonly #drivers: readonly string[];
   readonly #anytime: readonly string[];
   readonly #parallel: number;
@@ -99,7 +100,9 @@ export class Drivers implements OperationGenerator<Operations> {
     return `k${this.#keys++}`;
   }
 
-  observe({ type, f }: Observation<Operations>): void {
+  observe(event: Observation<Operations>): void {
+    const { type, f } = event;
+    this.earlyRefusals.observe(event);
     if (type === 'invoke') return void this.#running.push(f as string);
     this.#running.splice(this.#running.indexOf(f as string), 1);
     this.#hasSingletonEnded ||= roleOf(f as string) === 'singleton_driver';
@@ -136,23 +139,27 @@ export function finalCommands(
   /** The time at which the current check first ran. */
   let began: number | undefined;
   let isLast = false;
-  return new RecoveryProbes({ steps, newKey: () => drivers.nextKey(), concurrency: 1 }, () => ({
-    next({ time }) {
-      now = time;
-      if (time < dueAt) return 'wait';
-      if (left[0] === undefined) return 'done';
-      const { f, via } = left[0];
-      dueAt = Infinity;
-      isLast = time - (began ??= time) >= PATIENCE_NS;
-      return { f, value: isLast || via ? { via, isLast: isLast || undefined } : undefined } as Next;
-    },
-    observe({ type, f }) {
-      if (type === 'invoke') return;
-      const isRepeated = !isLast && mayPassLater(f as string);
-      dueAt = isRepeated ? now + RETRY_NS : 0;
-      if (isRepeated) return;
-      left.shift();
-      began = undefined;
-    },
-  }));
+  const { earlyRefusals } = drivers;
+  return new RecoveryProbes(
+    { steps, newKey: () => drivers.nextKey(), earlyRefusals, concurrency: 1 },
+    () => ({
+      next({ time }) {
+        now = time;
+        if (time < dueAt) return 'wait';
+        if (left[0] === undefined) return 'done';
+        const { f, via } = left[0];
+        dueAt = Infinity;
+        isLast = time - (began ??= time) >= PATIENCE_NS;
+        return { f, value: isLast || via ? { via, isLast: isLast || undefined } : undefined } as Next;
+      },
+      observe({ type, f }) {
+        if (type === 'invoke') return;
+        const isRepeated = !isLast && mayPassLater(f as string);
+        dueAt = isRepeated ? now + RETRY_NS : 0;
+        if (isRepeated) return;
+        left.shift();
+        began = undefined;
+      },
+    }),
+  );
 }

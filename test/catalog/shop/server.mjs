@@ -40,6 +40,7 @@ function database() {
 function api() {
   const seen = new Set();
   const inProgress = new Set();
+  const ordersIn = [];
   const lockedUntil = new Map();
   let [requests, writes, lastWrite] = [0, 0, Infinity];
   /** Whether the latest request to the database failed, and the time at which the database was last seen to be back. */
@@ -59,6 +60,13 @@ function api() {
     }
   }
 
+  /** Admits 15 orders in every period of ten seconds. */
+  function isWithinQuota() {
+    const period = Math.floor(performance.now() / 10_000);
+    ordersIn[period] = (ordersIn[period] ?? 0) + 1;
+    return ordersIn[period] <= 15;
+  }
+
   async function order(key) {
     lastWrite = performance.now();
     writes++;
@@ -66,6 +74,9 @@ function api() {
       return [500, 'the connection is read-only'];
     if (behavior === 'stays-locked' && isBack()) return [409, 'the table is locked'];
     if (behavior === 'half-forbidden' && isBack() && writes % 2 === 0) return [403, 'not allowed'];
+    if (behavior === 'writes-stay-flaky' && isBack() && writes % 3 === 0) return [500, 'a stale connection'];
+    if (behavior === 'stays-throttled' && isBack() && writes % 8 > 0) return [429, 'slow down'];
+    if (behavior === 'has-quota' && !isWithinQuota()) return [429, 'slow down'];
     if (behavior === 'one-has-no-route' && name === 'api2') return [404, 'no such route'];
     if (behavior === 'sheds-load' && writes % 4 === 0) return [503, 'the shop is shedding load'];
     if (behavior === 'one-is-locked' && name === 'api2') return [409, 'the table is locked'];

@@ -15,6 +15,9 @@ const send =
 const [order, find] = [send('POST'), send('GET')];
 const rowOf = async (reply: Promise<Response>): Promise<Row> => (await (await reply).json()) as Row;
 
+const retrying = (request: () => Promise<Response>, retries = 5): Promise<Response> =>
+  retries === 0 ? request() : request().catch(() => retrying(request, retries - 1));
+
 async function loggedIn(method: string, { key, node, fetch, session }: ActionContext): Promise<Response> {
   session['token'] ??= await (await fetch(`http://${node}/logins`)).json();
   return await fetch(`http://${node}/orders/${key}`, { method, headers: { token: session['token'] } });
@@ -239,6 +242,16 @@ export default defineSystem({
         'the result of an order has its key': {
           forEachKey: true,
           always: ({ key, earlier }) => !earlier['order'] || earlier['order'].keys.pop() === key,
+        },
+      },
+    }),
+    application({
+      name: 'retries',
+      actions: { order: (context) => retrying(() => order(context)) },
+      invariants: {
+        'a confirmed order can be found': {
+          forEachKey: true,
+          always: async (context) => !context.acknowledged || (await retrying(() => find(context))).ok,
         },
       },
     }),
