@@ -30,9 +30,19 @@ const waiting = {
  * These tests need only CPU time, but take seconds because they perform whole simulated runs or try many random cases.
  */
 const slow = ['**/*.slow.test.ts'];
-/** The slow tests of the catalog of mistakes, the protocols and the scenarios, which Node can load itself. */
+/** The slow tests of the catalog of mistakes, the protocols and the scenarios, which do not depend on real time. */
 const simulated = ['{test/catalog,docker/protocols,docker/products/local-first,nemesis}/**/*.slow.test.ts'];
 const never = ['**/node_modules/**', '**/dist/**', 'results/**'];
+
+// Node loads the sources itself, because the code that Vite generates takes longer to load and run. A few files are also
+// run on Node 22, which needs Vite because it lacks `using` declarations.
+const native = Number.parseInt(process.versions.node) >= 24 && {
+  experimental: { viteModuleRunner: false, nodeLoader: false },
+  execArgv: [
+    '--conditions=@labrys/source',
+    `--import=${join(import.meta.dirname, 'harness/support/source-imports.ts')}`,
+  ],
+};
 
 const resolve = { conditions: ['@labrys/source', 'node', 'module'] };
 const project = (name: string, include: string[], exclude: string[], options: object) => ({
@@ -51,6 +61,7 @@ const project = (name: string, include: string[], exclude: string[], options: ob
     exclude: [...never, ...exclude],
     // With the default timeout of one second, every poll would really be testing the speed of the machine.
     expect: { poll: { timeout: 30_000 } },
+    ...native,
     ...options,
   },
 });
@@ -63,17 +74,7 @@ const computing = {
   maxWorkers: availableParallelism(),
 };
 
-// With these settings, Node loads the sources itself, because the code that Vite generates takes longer to load and run.
-// The part `slow` cannot use them, because some of its files also run on Node 22, which lacks `using` declarations.
-const native = {
-  experimental: { viteModuleRunner: false, nodeLoader: false },
-  execArgv: ['--conditions=@labrys/source'],
-};
-
-export const unit = project('unit', ['**/*.test.ts'], [...slow, ...Object.values(waiting).flat()], {
-  ...computing,
-  ...native,
-});
+export const unit = project('unit', ['**/*.test.ts'], [...slow, ...Object.values(waiting).flat()], computing);
 
 export default defineConfig({
   test: {
@@ -81,7 +82,7 @@ export default defineConfig({
     projects: [
       unit,
       project('slow', slow, simulated, computing),
-      project('simulated', simulated, [], { ...computing, ...native, testTimeout: 1_200_000 }),
+      project('simulated', simulated, [], { ...computing, testTimeout: 1_200_000 }),
       ...Object.entries(waiting).map(([name, include]) =>
         project(name, include, name === 'local' ? alone : [], {
           testTimeout: 120_000,

@@ -1,3 +1,4 @@
+import '../support/source-imports.ts'; // oxlint-disable-line import/no-unassigned-import
 import { beginLoading } from './loading.ts';
 
 const argv = process.argv.slice(2);

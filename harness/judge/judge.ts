@@ -16,7 +16,7 @@ import { hasOwnWorkload, resultOf, type ResultInput } from './result-of.ts';
 import { withHistoryOfKey, withLeadUp } from './lead-up.ts';
 import { emptyStatistics, statistics, type CutShort } from './statistics.ts';
 import { inThread } from './threads.ts';
-import type { NamedSubject } from './worker.ts';
+import type { NamedSubject } from './tasks.ts';
 import type { ReadHistory } from '../record/annotations.ts';
 
 /** The test that produced a history. */

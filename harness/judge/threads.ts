@@ -4,7 +4,7 @@
  * tasks.
  */
 import { Worker } from 'node:worker_threads';
-import type { Answers, WorkerReply, Task } from './worker.ts';
+import type { Answers, WorkerReply, Task } from './tasks.ts';
 import { MAX_TIMER_MS } from '../support/duration.ts';
 
 export interface ThreadLimits {

@@ -8,6 +8,7 @@
  * The exit code is 78 for invalid arguments, 71 if a port is in use, 74 if the disk fails, and 70 if the protocol
  * throws outside a request.
  */
+import { flushCompileCache } from 'node:module';
 import { pathToFileURL } from 'node:url';
 import { resolveOwnPackages } from '../support/resolve-packages.ts';
 import type { Protocol, ProtocolSettings } from './kit.ts';
@@ -34,6 +35,8 @@ try {
   const { default: protocol } = (await import(pathToFileURL(module).href)) as { default?: Protocol };
   if (typeof protocol !== 'function')
     stop(78, `${module} has no default export (settings) => (host) => node`);
+  // Node saves its compile cache only when it exits, but a node is usually killed.
+  flushCompileCache();
   await serve(config, protocol({ options: config.options, bug: config.bug }));
 } catch (error) {
   const cannotListen =

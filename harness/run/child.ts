@@ -109,7 +109,9 @@ export class Child implements AsyncDisposable {
 function start(needsNamespaces: boolean, showsOutput: boolean): ChildProcess {
   const node = [
     process.execPath,
-    ...(PROGRAM.endsWith('.ts') ? ['--conditions=@labrys/source'] : []),
+    ...(PROGRAM.endsWith('.ts')
+      ? ['--conditions=@labrys/source', `--import=${import.meta.resolve('../support/source-imports.ts')}`]
+      : []),
     PROGRAM,
   ];
   const [program = '', ...words] = needsNamespaces ? inNamespaces(node) : node;

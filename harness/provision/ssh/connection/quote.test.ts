@@ -14,14 +14,14 @@ const word = fc.string({
 test('a shell passes on quoted words unchanged', () => {
   const words = fc.array(
     word.filter((text) => !text.includes('\0')),
-    { minLength: 1, maxLength: 8 },
+    { minLength: 1, maxLength: 100, size: 'max' },
   );
   fc.assert(
     fc.property(words, (sent) => {
       const received = execFileSync('sh', ['-c', quote(['printf', '%s\\0', ...sent])], { encoding: 'utf8' });
       expect(received.split('\0').slice(0, -1)).toEqual(sent);
     }),
-    { numRuns: 100 },
+    { numRuns: 10 },
   );
 });
 
