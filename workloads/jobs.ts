@@ -225,6 +225,8 @@ class Producer implements OperationGenerator<JobsOps> {
   finished = 0;
   /** The workers that have run a job, each with whether it has run one that was added in the final phase. */
   readonly workers = new Map<string, boolean>();
+  /** Whether a job of the main phase, and whether a probe, has started again after it had succeeded. */
+  readonly repeated = { job: false, probe: false };
   /** The highest number of a probe that has succeeded. */
   lastFinishedProbe = -1;
   /** The id of the probe whose attempts take as long as the option `work` allows. */
@@ -352,6 +354,8 @@ class Producer implements OperationGenerator<JobsOps> {
       if (type === 'info' || value === true) this.unfinished.delete(job);
     } else if (f === 'attempt') {
       this.#onEvent(job);
+      if (type === 'invoke' && job.isDone && job.key === undefined)
+        this.repeated[job.isProbe ? 'probe' : 'job'] = true;
       if (value === 'done') this.#onDone(job);
     }
   }
@@ -393,7 +397,7 @@ const longestDrainMs = (options: JobsOptions): number =>
   2 * options.within +
   options.delay +
   4 * PROBE_INTERVAL_MS +
-  shortestTestMs(options) +
+  repeatCheckMs(options, { job: true, probe: true }) +
   renewalCheckMs(options);
 
 /** A lease of more than this many milliseconds is too long to wait for. */
@@ -405,6 +409,16 @@ const LONGEST_AWAITED_LEASE_MS = 120_000;
  */
 const shortestTestMs = ({ lease, repeats }: JobsOptions): number =>
   repeats === 'any' || lease > LONGEST_AWAITED_LEASE_MS ? 0 : lease + Math.min(lease, 5000);
+
+/**
+ * Returns how long the final phase takes to see that finished jobs no longer run again. If any job was repeated, it waits
+ * for the leases of a few probes. If a probe was repeated too, it waits for those of probes that no fault was close to.
+ */
+function repeatCheckMs(options: JobsOptions, { job, probe }: Producer['repeated']): number {
+  const leaseMs = shortestTestMs(options);
+  if (leaseMs === 0 || !(job || probe)) return 0;
+  return leaseMs + (probe ? AFTERMATH_NS / 1e6 + 10 * PROBE_INTERVAL_MS : 4 * PROBE_INTERVAL_MS);
+}
 
 /**
  * If attempts outlast the lease, the workers must renew their leases. Returns how long the final phase takes to see that
@@ -463,6 +477,7 @@ class Drain implements OperationGenerator<JobsOps> {
     const end = Math.max(
       needed,
       began + renewalMs,
+      began + repeatCheckMs(this.#options, this.#producer.repeated),
       (this.#producer.began ?? began) + shortestTestMs(this.#options),
     );
     const isDrained = this.#availableUntil > end;

@@ -41,8 +41,8 @@ const FIRST_SUCCESSES = 10;
 
 /** Learns from the beginning of the load which actions the healthy system refuses from time to time. */
 export class EarlyRefusals {
-  readonly actions = new Set<string>();
-  readonly #successes = new Map<string, number>();
+  readonly actions = new Set<keyof Operations>();
+  readonly #successes = new Map<keyof Operations, number>();
 
   observe({ type, f, isRefused }: Observation<Operations>): void {
     const successes = this.#successes.get(f) ?? 0;

@@ -80,8 +80,8 @@ export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientM
   readonly random: Random;
   readonly triggers: Triggers;
   readonly suspects: SuspectNodes;
-  /** Called for each acknowledged write, with the time of its invocation. */
-  readonly onWrite?: (name: string, invokedAt: number) => void;
+  /** Called for each write that has ended, with the time of its invocation. It was acknowledged unless it has an error. */
+  readonly onWrite?: (name: string, invokedAt: number, key?: Key, error?: string) => void;
 }
 
 /**
@@ -669,9 +669,9 @@ export class Load {
       this.#request.takes?.includes(f) && (output === null || (Array.isArray(output) && output.length === 0));
     if (type !== 'ok') this.#track(f, node, invokedAt, error ?? '', operation.isRefused);
     else this.#track(f, node, invokedAt, isEmpty ? NOTHING_RECEIVED : undefined, true);
-    if (type === 'ok' && !operation.isRead) {
-      this.#request.triggers.happened(`${f} was acknowledged`, node);
-      this.#request.onWrite?.(f, invokedAt);
+    if (!operation.isRead) {
+      if (type === 'ok') this.#request.triggers.happened(`${f} was acknowledged`, node);
+      this.#request.onWrite?.(f, invokedAt, key, type === 'ok' ? undefined : (error ?? ''));
     }
     try {
       this.#phase?.source.observe?.({

@@ -1,4 +1,4 @@
-import type { Operations } from 'knossos-js';
+import type { Key, Operations } from 'knossos-js';
 import type { Phase } from '../record/plan.ts';
 import type { OperationGenerator } from '../workload.ts';
 import type { Node } from '../runtime.ts';
@@ -6,6 +6,7 @@ import { aftermathOf, isNoAnswer, LATE_ANSWER_NS } from '../support/error-kinds.
 import type { ClientPrograms } from './client-programs.ts';
 import type { Nemesis } from './nemesis.ts';
 import { extendedWhileBusy, isOverloaded } from './ready.ts';
+import { RefusedWrites } from './refused-writes.ts';
 import type { DriveRequest } from './request.ts';
 import { CONNECT, type BrokenOperation, type WorkingOperations } from './working-operations.ts';
 
@@ -52,6 +53,7 @@ export interface RecoveryCheckRequest extends DriveRequest {
  *   when another node is missing.
  * - Every kind of operation that worked before must work again, at as many nodes as before. Otherwise the run is
  *   undecided.
+ * - Writes must succeed about as often as before, and on the keys that had been written before.
  * - Errors must stop. The load goes on until they do, or until the faults no longer explain them.
  *
  * A failure counts as a violation only if the same run shows that the system can do better. That is the case if the
@@ -61,6 +63,7 @@ export interface RecoveryCheckRequest extends DriveRequest {
  */
 export class RecoveryCheck {
   readonly #request: RecoveryCheckRequest;
+  readonly #refused = new RefusedWrites();
   #writes = 0;
   /** The time at which the check began. */
   #began = 0;
@@ -84,8 +87,11 @@ export class RecoveryCheck {
     this.#request = request;
   }
 
-  /** Called for each acknowledged write. */
-  onWrite(name: string, invokedAt: number): void {
+  /** Called for each write that has ended. It was acknowledged unless it has an error. */
+  onWrite(name: string, invokedAt: number, key?: Key, error?: string): void {
+    this.#refused.healed(this.#healedAt);
+    this.#refused.add(key, invokedAt, error, this.#request.nemesis.hadFaults);
+    if (error !== undefined) return;
     this.#writes++;
     this.#names.add(name);
     this.#lastWriteAt = Math.max(this.#lastWriteAt, invokedAt);
@@ -158,7 +164,11 @@ export class RecoveryCheck {
     // Without faults, the verdict already says so if no write has ever succeeded.
     if (!hasFaults && this.#writes === 0) return;
     const outages = plan.outages && !this.#request.system.needsEveryNode ? await this.#nodesToKill() : [];
-    const isWell = this.#lastWriteAt > this.#healedAt && this.#broken().length === 0 && !this.#mayStillErr;
+    const isWell =
+      this.#lastWriteAt > this.#healedAt &&
+      this.#broken().length === 0 &&
+      !this.#mayStillErr &&
+      !this.#mayStillRefuse;
     if (outages.length === 0 && isWell) return;
     let mayWork = await this.#withLoad(phase, source, async () => {
       const seconds = this.#extended(recoverySeconds);
@@ -167,7 +177,7 @@ export class RecoveryCheck {
         return false;
       }
       for (const node of outages) if (!(await this.#toleratesLossOf(node))) return false;
-      await this.#untilAllWork(seconds);
+      if (await this.#untilAllWork(seconds)) await this.#untilRefusalsStop(seconds);
       return await this.#untilErrorsStop();
     });
     // Requests that hang become errors only at their deadlines, which may pass while the load is ending.
@@ -211,7 +221,7 @@ export class RecoveryCheck {
   }
 
   get #healedAt(): number {
-    return Math.max(this.#restartedAt, ...this.#request.nemesis.healedAt);
+    return Math.max(this.#restartedAt, this.#request.nemesis.healedAt.at(-1) ?? -Infinity);
   }
 
   /** True if many writes have been tried, so that a run without a successful one is bad news. */
@@ -238,22 +248,45 @@ export class RecoveryCheck {
     );
   }
 
+  get #mayStillRefuse(): boolean {
+    const { plan, time } = this.#request;
+    return this.#refused.areInDoubt(time.now() - (plan.deadlineMs + untriedMs) * 1e6);
+  }
+
+  /** Waits until writes succeed as they used to, and records it if they do not within the given time. */
+  async #untilRefusalsStop(seconds: number): Promise<void> {
+    const { system, time, signal } = this.#request;
+    const since = time.now();
+    while (this.#mayStillRefuse && time.now() < since + seconds * 1e9) {
+      if (signal.aborted || this.#exhausted) return;
+      await time.sleep(pollMs, signal).catch(() => {});
+    }
+    const problem = this.#refused.problem(this.#healedAt + aftermathOf(system.electionSeconds));
+    if (problem !== undefined)
+      this.#doubt(
+        `${problem.what} after all faults were healed, although such writes had succeeded earlier. The last error was “${problem.error?.slice(0, 200)}”. If the system needs more time to recover, raise its \`electionSeconds\``,
+      );
+  }
+
   #broken(): readonly BrokenOperation[] {
     return this.#request.working.broken(this.#healedAt);
   }
 
-  /** Waits until every kind of operation works again, and records the first one that does not within the given time. */
-  async #untilAllWork(seconds: number): Promise<void> {
+  /**
+   * Waits until every kind of operation works again. If one does not within the given time, this method records that and
+   * returns false.
+   */
+  async #untilAllWork(seconds: number): Promise<boolean> {
     const { plan, time, signal } = this.#request;
     const since = time.now();
     const isTried = ({ failedAt }: BrokenOperation): boolean =>
       time.now() < Math.max(since, failedAt) + (plan.deadlineMs + untriedMs) * 1e6;
     while (time.now() < since + seconds * 1e9) {
-      if (!this.#broken().some(isTried) || signal.aborted || this.#exhausted) return;
+      if (!this.#broken().some(isTried) || signal.aborted || this.#exhausted) return true;
       await time.sleep(pollMs, signal).catch(() => {});
     }
     const broken = this.#broken().find((one) => isTried(one) && one.failures >= leastFailures);
-    if (broken === undefined) return;
+    if (broken === undefined) return true;
     const { name, nodes, workedAt, error } = broken;
     const where = new Intl.ListFormat('en-GB').format(nodes);
     this.#doubt(
@@ -263,6 +296,7 @@ export class RecoveryCheck {
           : '') +
         (error ? `. The last error was “${error.slice(0, 200)}”` : ''),
     );
+    return false;
   }
 
   /**

@@ -209,7 +209,7 @@ export class RunDriver {
         mayAnswerAtOnce: traits.mayAnswerAtOnce || Object.keys(request.system.ports).length === 0,
         virtualTime: traits.hasVirtualTime ? request.time : undefined,
         random: this.#random,
-        onWrite: (name, invokedAt) => this.#recovery.onWrite(name, invokedAt),
+        onWrite: (...write) => this.#recovery.onWrite(...write),
       },
       () => this.#reportProgress(),
     );
@@ -362,16 +362,16 @@ export class RunDriver {
         once: true,
       });
     });
-    const results = await Promise.allSettled([runLoad().finally(end), healed]);
+    const [load, healing] = await Promise.allSettled([runLoad().finally(end), healed]);
     timer?.cancel();
     signal.removeEventListener('abort', end);
-    for (const result of results) {
+    for (const result of [load, healing]) {
       if (result.status === 'fulfilled') continue;
       const { reason } = result;
       if (reason instanceof NodeError)
         this.#recovery.recordFailure(`${reason.message} (${errorLine(reason.lastLines) ?? 'no output'})`);
       // The simulation can always undo a fault, so if healing fails, the cause must lie in the system under test.
-      else if (traits.hasVirtualTime && reason instanceof EnvironmentError)
+      else if (result === healing && traits.hasVirtualTime && reason instanceof EnvironmentError)
         this.#recovery.recordFailure(reason.message);
       throw reason;
     }

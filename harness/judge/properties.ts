@@ -145,7 +145,7 @@ class Evaluations {
   readonly firstFault: number;
   /** The operations that ended with a programming error, or with another error that no fault explains. */
   readonly inexcusable: readonly Operation[];
-  readonly #explanations: Explanations;
+  readonly explanations: Explanations;
   /** The last evaluation of each property. */
   readonly #last: ReadonlyMap<string, Operation>;
   readonly #checks = new Map<string, Tally>();
@@ -155,7 +155,7 @@ class Evaluations {
     this.hadFaults = faults.length > 0;
     this.firstFault = (faults[0]?.from ?? Infinity) * 1e9;
     this.finalPhase = phaseAnnotation(annotations, 'final')?.time ?? Infinity;
-    this.#explanations = new Explanations(annotations, requires);
+    this.explanations = new Explanations(annotations, requires);
     const healed = faults.reduce((last, { to = Infinity }) => Math.max(last, to * 1e9), 0);
     // The map's key includes the assertion's origin (`source`) and kind as well as its message, because programs may
     // use the same message for different kinds of assertion.
@@ -181,7 +181,7 @@ class Evaluations {
     this.#last = new Map(operations.map((operation) => [operation.f, operation]));
     const inexcusable = new Set(annotationsNamed(annotations, 'phase').at(-1)?.details?.inexcusableErrors);
     this.inexcusable = operations.filter(
-      ({ error }) => error !== undefined && inexcusable.has(error) && !this.#explanations.isExpected(error),
+      ({ error }) => error !== undefined && inexcusable.has(error) && !this.explanations.isExpected(error),
     );
     const isLoadBroken = this.actions.length > 0 && this.actions.every(({ outcome }) => outcome !== 'ok');
     for (const operation of operations) this.#add(operation, isLoadBroken);
@@ -197,7 +197,7 @@ class Evaluations {
         from: callTime,
         to: callTime,
       }))
-      .filter((mishap) => this.#explanations.explains(mishap));
+      .filter((mishap) => this.explanations.explains(mishap));
   }
 
   isCheck(f: string): boolean {
@@ -210,7 +210,7 @@ class Evaluations {
    */
   #mayBeUnavailability({ f, callTime, returnTime }: Operation): boolean {
     if (callTime < this.finalPhase)
-      return this.#explanations.hasFaultCloseTo({ from: callTime, to: returnTime });
+      return this.explanations.hasFaultCloseTo({ from: callTime, to: returnTime });
     const { outcome, output, callTime: lastCall } = this.#last.get(f) as Operation;
     return lastCall > callTime && (outcome !== 'ok' || output === true);
   }
@@ -416,10 +416,12 @@ function findingsOf(run: Evaluations, requires: Plan['requires']): Finding[] {
 function recoveryFinding(
   probes: readonly Operation[],
   noun: string,
-  { hadFaults, actions }: Evaluations,
+  { hadFaults, actions, explanations }: Evaluations,
 ): Finding {
   const series = [...Map.groupBy(probes, ({ input }) => JSON.stringify(input)).values()];
-  const calls = series.find((all) => all.at(-1)?.outcome !== 'ok') ?? [];
+  const isStuck = ({ outcome, input, error = '' }: Operation): boolean =>
+    outcome !== 'ok' && !((input as Probe).oldKey !== undefined && explanations.isExpected(error));
+  const calls = series.find((all) => isStuck(all.at(-1) as Operation)) ?? [];
   const { action, via, oldKey } = (calls[0]?.input ?? {}) as Partial<Probe>;
   const failed = calls.filter(({ outcome }) => outcome !== 'ok').length;
   const last = actions.findLast(({ f, outcome, input }) => f === action && outcome === 'ok' && !input);
@@ -460,13 +462,18 @@ function whyUnchecked(open: Tally | undefined, run: Evaluations): string | false
   const which = open.forEachKey
     ? ` for ${count(keys.length)} of ${plural(run.actionsByKey.size, 'key')}, such as ${keys[0]}`
     : '';
-  return `“${open.name}” could not be evaluated after the faults had ended${which}`;
+  return `“${open.name}” could not be evaluated after the ${run.hadFaults ? 'faults' : 'load'} had ended${which}`;
 }
 
 function lastError(operations: readonly Operation[]): string {
   const error = operations.at(-1)?.error;
   if (error === undefined) return '';
-  return ` The last error was “${error}”.${isNoAnswer(error) ? ' If it needs more time, raise --deadline.' : ''}`;
+  const advice = isNoAnswer(error)
+    ? ' If it needs more time, raise --deadline.'
+    : /\b429\b/.test(error)
+      ? ' If that is a rate limit, raise it for the test, or lower --rate.'
+      : '';
+  return ` The last error was “${error}”.${advice}`;
 }
 
 const finding = (

@@ -25,13 +25,19 @@ export const kindOfError = (message: string): string =>
  * explain these.
  */
 const DAMAGE =
-  /(?<!\b(0|no) )corrupt|\bXX00[12]\b|missing chunk|invalid page|image is malformed|is not a database|\bread only \d+ of \d+ bytes|\b(checksum|crc\d*)\b.*\b(mismatch|fail|error|invalid|wrong|does not match)|\b(bad|invalid|wrong|incorrect) (checksum|crc)|\btorn (page|write|record|row)|\bdamaged\b|\bdata loss\b/i;
+  /(?<!\b(0|no) )corrupt|\bXX00[12]\b|missing chunk|invalid page|image is malformed|is not a database|\bread only \d+ of \d+ bytes|\b(checksum|crc\d*)\b.*\b(mismatch|fail|error|invalid|wrong|does not match)|\b(bad|invalid|wrong|incorrect) (checksum|crc)|\btorn (page|write|record|row)|\bdamaged\b|marked as crashed|incorrect key file|unexpected (chunk|zero page)|structure needs cleaning|\b(bad|invalid) magic|\bdata loss\b/i;
 
 /** Returns whether an error message speaks of damaged data, such as a wrong checksum. */
 export const soundsLikeDamage = (message: string): boolean =>
   [message.slice(0, MAX_SEARCHED), message.slice(MAX_SEARCHED).slice(-MAX_SEARCHED)].some((part) =>
     DAMAGE.test(part.replaceAll(REQUEST, '')),
   );
+
+/** Returns the first passage that speaks of damaged data in a long text, such as an error page or a stack trace. */
+export function passageAboutDamage(text: string): string | undefined {
+  const passage = text.match(/[^<>\n]{1,1000}/g)?.find(soundsLikeDamage);
+  return passage?.slice(Math.max(0, passage.search(DAMAGE) - 100));
+}
 
 /** This many characters are searched at each end of a message, because a long statement may precede the reason. */
 const MAX_SEARCHED = 1000;

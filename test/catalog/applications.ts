@@ -165,6 +165,44 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     says: /pay no longer worked for k\d+ .* returned 500/,
   },
   {
+    behavior: 'old-orders-lock',
+    workload: 'journey',
+    about: 'Paying for an old order gets 423 for good.',
+    verdict: 'undecided',
+    says: /pay no longer worked for k\d+ .* returned 423/,
+  },
+  {
+    behavior: 'recharges-old',
+    workload: 'journey',
+    about: 'Paying for an old order charges it a second time, which only an `eventually` invariant sees.',
+    verdict: 'violation',
+    says: /charged twice/,
+  },
+  {
+    behavior: 'receipts-stop',
+    workload: 'receipts',
+    about:
+      'After a restart, the read that follows each order gets 403 for good, and the action ignores the status.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /returned 403/,
+  },
+  {
+    behavior: 'rots-in-html',
+    about: 'Just after a restart, orders get a long error page whose end reports a corrupt index.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /the index is corrupt/,
+  },
+  {
+    behavior: 'plain',
+    workload: 'typo',
+    about: 'An invariant always throws a `TypeError`, which ends the test but must not accuse the shop.',
+    faults: { ...RESTARTS, time: '30s' },
+    verdict: 'could-not-run',
+    says: /needs `forEachKey: true`/,
+  },
+  {
     behavior: 'drops-orders',
     workload: 'pages',
     about:
@@ -362,6 +400,12 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     restarts: true,
     verdict: 'pass',
   },
+  {
+    behavior: 'no-receipts',
+    workload: 'receipts',
+    about: 'An action gets 403 for one of its reads from the beginning, as it may if it tests a permission.',
+    verdict: 'pass',
+  },
   rests(409),
   rests(429),
   rests(503),
@@ -490,6 +534,13 @@ done`,
     verdict: 'pass',
   },
   {
+    behavior: 'limits-first-read',
+    about: 'The same happens to a check that prints nothing, so its failure may have had any reason.',
+    scripts: { finally_found: `curl -sf ${FIRST} | grep -q number` },
+    verdict: 'undecided',
+    says: /should be that error/,
+  },
+  {
     behavior: 'limits-deletions',
     about:
       'A final check deletes two orders. The second deletion gets 429, and the repeated check misses the first order.',
@@ -513,7 +564,12 @@ done`,
   },
 ];
 
-const RESULTS: Readonly<Partial<Record<RunVerdict, string>>> = { violation: 'F', undecided: 'N', pass: 'P' };
+const RESULTS: Readonly<Record<RunVerdict, string>> = {
+  violation: 'F',
+  undecided: 'N',
+  'could-not-run': 'N',
+  pass: 'P',
+};
 
 const table = (rows: readonly ShopRow[]): string =>
   [

@@ -14,6 +14,7 @@ export interface Trouble {
 
 const CALM = { workload: 'register' } as const;
 const RESTARTS = { ...CALM, nemesis: 'kill:all', nemesisInterval: '3s', quorum: 'always' } as const;
+const EARLY_RESTART = { ...RESTARTS, time: '20s', onlyFaults: [0], with: { perKey: 5000 } } as const;
 const QUEUE = { ...RESTARTS, workload: 'queue', with: { promise: 'total', enqueue: 0.3 } } as const;
 const { lease, backoff, within } = QUEUE_PROMISES;
 const JOBS = { ...RESTARTS, workload: 'jobs', rate: 20, with: { lease, backoff, within } } as const;
@@ -114,6 +115,26 @@ export const TROUBLES: readonly Trouble[] = [
     RESTARTS,
     /did not succeed at n3/,
     'After a restart, one node refuses everything for good.',
+  ),
+  doubts(
+    'key-stays-locked',
+    EARLY_RESTART,
+    /writes to x1 failed/,
+    'After a restart, the writes to one key are refused for good.',
+  ),
+  passes('lock-expires', EARLY_RESTART, 'The writes to one key are refused for 8 s after a restart.'),
+  doubts(
+    'pool-shrinks',
+    EARLY_RESTART,
+    /the pool is exhausted/,
+    'After a restart, eleven of twelve writes are refused for good.',
+  ),
+  passes('contention', EARLY_RESTART, 'Three of four writes are refused at all times.'),
+  doubts(
+    'stops-confirming',
+    JOBS,
+    /No fault explains/,
+    'After a restart, one of two workers no longer confirms the jobs that it has run.',
   ),
   doubts(
     'consumer-gives-up',

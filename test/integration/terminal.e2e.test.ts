@@ -1,4 +1,4 @@
-import { Terminal } from '@xterm/headless';
+import xterm from '@xterm/headless';
 import { spawn, spawnSync } from 'node:child_process';
 import { readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ async function runInTerminal(
   argv: readonly string[],
   { cols, rows, interruptAt }: { cols: number; rows: number; interruptAt?: string },
 ): Promise<Seen> {
-  const terminal = new Terminal({ cols, rows, scrollback: 100_000, allowProposedApi: true });
+  const terminal = new xterm.Terminal({ cols, rows, scrollback: 100_000, allowProposedApi: true });
   const lines = (): readonly string[] => {
     const found: string[] = [];
     const { active } = terminal.buffer;

@@ -54,7 +54,8 @@ export function application(definition: Application): ClientBinding {
     final: (_, __, main) =>
       finalOperations(invariants, main instanceof Traffic ? main : new Traffic([], [], 1)),
     // A longer load phase leaves more keys to check, so the final phase is allowed more time.
-    finalWaitMs: (_, loadMs = 0) => 2 * RECOVERY_MS + longestWaitMs + 2 * invariants.length * loadMs + 60_000,
+    finalWaitMs: (_, loadMs = 0) =>
+      2 * (RECOVERY_MS + longestWaitMs) + 2 * invariants.length * loadMs + 60_000,
     checkers: () => [],
   };
   return {

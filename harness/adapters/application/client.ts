@@ -18,6 +18,7 @@ import type { ActionCall, ActionContext, Application, InvariantContext, SentRequ
 import { prerequisitesOf, type NamedInvariant } from './definition.ts';
 import { Exchanges, isRefusal, StatusError } from './exchanges.ts';
 import { EVERY_REPLICA } from './generators.ts';
+import { HandledErrors } from './handled-errors.ts';
 import { quote, Routes, servicesFor } from './services.ts';
 
 const SETUP_MS = 120_000;
@@ -63,6 +64,13 @@ export async function startApplication(
   const handled = new HandledErrors();
   const replicasOf = new Map(Object.keys(definition.actions).map((name) => [name, new Replicas()]));
 
+  /** Returns whether other actions than this one and its prerequisites have been called on a key. */
+  const hasRivals = (action: string, key: Key): boolean => {
+    const own = [action, ...prerequisitesOf(action, definition.after)];
+    return log
+      .viewFromNow(key)()
+      .some((one) => !own.includes(one.action));
+  };
   const perform = async (action: string, place: Place, call: Call): Promise<unknown> => {
     const { key, signal } = call;
     const probe = call.value as Probe | undefined;
@@ -97,7 +105,8 @@ export async function startApplication(
       const missing = prerequisites.find((name) => !Object.hasOwn(earlier, name));
       if (missing !== undefined) throw new NotApplied(`${missing} has not succeeded on this key`);
       const result = await resultOfAction(() => definition.actions[action]?.(context), exchanges, isNormal);
-      if (probe && probe.oldKey === undefined) handled.rethrow([action, probe], [exchanges]);
+      const hidden = handled.ofAction(action, exchanges);
+      if (probe && probe.oldKey === undefined) handled.rethrow([action, probe], hidden);
       end('ok', result);
       if (probe) return { replicas: replicas.working, result };
       replicas.count(routes.chosen, 'accepted');
@@ -106,7 +115,7 @@ export async function startApplication(
       // The duplicate of a successful call only shows whether the application accepts duplicates, so it may fail.
       if (
         probe?.oldKey !== undefined &&
-        (Object.hasOwn(earlier, action) || !isStuck(error, exchanges, probe))
+        (Object.hasOwn(earlier, action) || !isStuck(error, exchanges, probe, hasRivals(action, key)))
       )
         return { replicas: [], refused: String(error) };
       if (!isNotApplied(error)) throw error;
@@ -154,7 +163,7 @@ export async function startApplication(
       if (result.status === 'fulfilled' && result.value !== true)
         return { ...result.value, violated: `at ${others[i]}, ${result.value.violated}` };
     for (const result of results) if (result.status === 'rejected') throw result.reason as Error;
-    handled.rethrow([invariant.name, key], all);
+    handled.rethrow([invariant.name, key], all.find(({ serverError }) => serverError)?.serverError);
     return true;
   };
   /** Adds the requests on a key to a failed evaluation, so that the report can show them. */
@@ -195,38 +204,27 @@ export async function startApplication(
   };
 }
 
-/**
- * Brings the server errors that a function has handled itself into the history, where they need an explanation. Retries
- * and fallbacks would otherwise hide an application that has not recovered. It is meant for the final phase, which
- * repeats a call that ends with an error.
- */
-class HandledErrors {
-  readonly #thrown = new Set<string>();
-
-  /**
-   * Throws the first server error of a call that has succeeded. The repetition of that call, which has the same
-   * `identity`, is left alone, so that the final phase can end even if the errors are frequent and expected.
-   */
-  rethrow(identity: readonly unknown[], exchanges: readonly Exchanges[]): void {
-    const id = JSON.stringify(identity);
-    const [error] = exchanges.flatMap(({ serverError }) => serverError ?? []);
-    if (this.#thrown.delete(id) || error === undefined) return;
-    this.#thrown.add(id);
-    throw error;
-  }
-}
-
 /** The statuses with which an application says that another request for the same key is in progress. */
 const IN_PROGRESS: readonly unknown[] = [409, 423, 425];
+/** The statuses with which an application says that it is too late for a request. */
+const TOO_LATE: readonly unknown[] = [409, 410, 412];
 
 /**
  * Returns whether an action's error shows that an old key cannot be used at present. A correct application may have let
- * the key expire, and it may answer a retry with the error that the first call got.
+ * the key expire, and it may answer a retry with the error that the first call got. It may also refuse the action
+ * because of another action on the same key.
  */
-function isStuck(error: unknown, { failure, lastStatus }: Exchanges, { isRetry }: Probe): boolean {
+function isStuck(
+  error: unknown,
+  { failure, refusal, lastStatus }: Exchanges,
+  { isRetry }: Probe,
+  hasRivals: boolean,
+): boolean {
   if (soundsLikeDamage(String(error))) return true;
   const isDeclared = isNotApplied(error) && !(error instanceof Refused);
-  return !isDeclared && (isRetry ? IN_PROGRESS.includes(lastStatus) : failure !== undefined);
+  if (isDeclared) return false;
+  if (isRetry) return IN_PROGRESS.includes(lastStatus);
+  return failure !== undefined || (refusal !== undefined && !hasRivals && !TOO_LATE.includes(refusal.status));
 }
 
 /** A replica refuses everything if, judging by the other replicas, the chance of its refusals is below this. */

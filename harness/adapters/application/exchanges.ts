@@ -1,7 +1,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { subscribe } from 'node:diagnostics_channel';
 import { ExpectedError } from '../../errors.ts';
-import { soundsLikeDamage } from '../../support/error-kinds.ts';
+import { ROUTINE_STATUSES, soundsLikeDamage } from '../../support/error-kinds.ts';
 import type { SentRequest } from './types.ts';
 
 /**
@@ -73,6 +73,7 @@ export class Exchanges {
   /** The error of each request that has failed or was told to try again later, and has not been answered since. */
   readonly #unanswered = new Map<string | symbol, { readonly error: unknown; readonly isWrite: boolean }>();
   readonly #accepted = new Set<string | symbol>();
+  readonly #refusals = new Map<string | symbol, StatusError>();
   readonly #inProgress = new Set<Promise<unknown>>();
   #hasWritten = false;
   #refusal: StatusError | undefined;
@@ -95,6 +96,11 @@ export class Exchanges {
     return this.#hasWritten || this.#accepted.size === 0 ? this.#refusal : undefined;
   }
 
+  /** The refusals of the requests that were never accepted, except for normal ones such as 409 and 429. */
+  get refusals(): readonly StatusError[] {
+    return [...this.#refusals].flatMap(([id, error]) => (this.#accepted.has(id) ? [] : error));
+  }
+
   /** Records a response. `answer` describes the request and the response for error messages. */
   answered(request: Request, status: number, answer: string): void {
     const id = identityOf(request);
@@ -106,6 +112,7 @@ export class Exchanges {
       if (this.#unanswered.delete(id)) this.hasRetried = true;
     }
     if (!isRefusal(status)) this.#accepted.add(id);
+    else if (!ROUTINE_STATUSES.includes(status)) this.#refusals.set(id, new StatusError(answer, status));
     if (isRead(request) && this.#hasWritten) return;
     this.#refusal = this.#accepted.has(id) ? undefined : new StatusError(answer, status);
     if (isRead(request)) return;

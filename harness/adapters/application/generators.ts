@@ -170,6 +170,8 @@ export class Traffic implements OperationGenerator<Operations> {
  * for so long.
  */
 const ERRING_NS = AFTERMATH_NS + 3e9;
+/** A refused evaluation is repeated for this much longer, in nanoseconds, because many rate limits apply per minute. */
+const QUOTA_NS = 45e9;
 /** The time between two evaluations of `always` invariants while the final phase waits, in nanoseconds. */
 const SAMPLE_NS = 1e9 / 15;
 
@@ -179,8 +181,8 @@ export const EVERY_REPLICA = 'at every replica';
 /**
  * Returns the generator of the final phase. It first retries each action until it works again, and only then evaluates
  * the invariants. This keeps the invariants' time limits from running out while a restarted database is still replaying
- * its log. Old keys are tried last, because a retry could repair what the invariants are meant to find. The `always`
- * invariants are then evaluated on those keys once more.
+ * its log. Old keys are tried last, because a retry could repair what the invariants are meant to find. The
+ * invariants are then evaluated once more, although only on those keys.
  */
 export const finalOperations = (
   invariants: readonly Property[],
@@ -200,10 +202,12 @@ export const finalOperations = (
         key,
         ...ifAccepted.map((one) => one.key),
       ]);
-      const perKey = invariants.filter(({ kind, forEachKey }) => kind === 'always' && forEachKey);
       return oneAfterTheOther(
         new FinalChecks(invariants, keys),
-        oneAfterTheOther(new OldKeys(oldCalls), new FinalChecks(perKey, [...new Set(oldKeys)])),
+        oneAfterTheOther(
+          new OldKeys(oldCalls),
+          new FinalChecks(oldKeys.length > 0 ? invariants : [], [...new Set(oldKeys)]),
+        ),
       );
     },
   );
@@ -323,7 +327,8 @@ class FinalChecks implements OperationGenerator<Operations> {
     if (queue === undefined) return;
     const now = this.#now;
     if (type === 'ok') queue.progressAt = now;
-    else if (now - queue.progressAt < PATIENCE_NS) queue.tasks.push({ key, notBefore: now + RETRY_NS });
+    else if (now - queue.progressAt < PATIENCE_NS + (isRefused ? QUOTA_NS : 0))
+      queue.tasks.push({ key, notBefore: now + RETRY_NS });
     else queue.head = queue.tasks.length;
   }
 }

@@ -1,10 +1,13 @@
 import type { Service } from '../../runtime.ts';
 import type { Random } from '../../random.ts';
+import { passageAboutDamage } from '../../support/error-kinds.ts';
 import { Exchanges, isRead, StatusError, unobserved } from './exchanges.ts';
 import type { Services } from './types.ts';
 
 /** The maximum number of characters of a response that an error message quotes. */
 const MAX_QUOTE = 300;
+/** The number of bytes of an error page that are searched for a report of damaged data. */
+const MAX_ERROR_PAGE = 2 ** 16;
 
 export const quote = (text: string): string => {
   const line = text
@@ -147,7 +150,8 @@ export function servicesFor(
     }
     const { status, statusText, headers } = response;
     exchanges.mayBeCutOff ||= !headers.has('content-length') && !headers.has('transfer-encoding');
-    const text = quote(Buffer.from(body).toString('utf8', 0, 4 * MAX_QUOTE));
+    const page = Buffer.from(body).toString('utf8', 0, status >= 500 ? MAX_ERROR_PAGE : 4 * MAX_QUOTE);
+    const text = quote((status >= 500 && passageAboutDamage(page)) || page);
     const how = mayBeDone ? 'was redirected to a page that returned' : 'returned';
     const answer = `${request.method} ${request.target} ${how} ${status} ${text}`.trimEnd();
     if (status >= 500) {

@@ -122,7 +122,7 @@ class Executions implements AsyncDisposable {
   /** The name of a command that had to be killed in the main phase because it did not exit on its own. */
   #killed: string | undefined;
   /** How the latest execution of each command ended. */
-  readonly #latest = new Map<string, Meaning['kind']>();
+  readonly #latest = new Map<string, Pick<Meaning, 'kind' | 'lastLines'>>();
   /**
    * The `finally_` commands that have succeeded, or have stopped because they could not reach a service. They may have
    * changed the data, and may not expect to run again.
@@ -170,7 +170,7 @@ class Executions implements AsyncDisposable {
       { node, key: key as string | undefined },
       signal,
     );
-    this.#latest.set(name, kind);
+    this.#latest.set(name, { kind, lastLines });
     if ((kind === 'ok' || kind === 'unreachable') && roleOf(name) === 'finally') this.#haveRun.add(name);
     if (kind === 'ok' && !isDriver(name)) return true;
     if (kind === 'ok') {
@@ -216,11 +216,14 @@ class Executions implements AsyncDisposable {
 
   /**
    * Returns whether the latest execution of a check may have failed only because the system had not yet recovered. An
-   * exit code does not distinguish a violated rule from a service that is unavailable after a fault.
+   * exit code does not distinguish a violated rule from a service that is unavailable after a fault. A check that
+   * prints nothing, as with `curl -sf`, may also have met a rate limit.
    */
   mayPassLater(check: string): boolean {
-    const kind = this.#latest.get(check);
-    return kind === 'unreachable' || (kind === 'failed' && this.#run.hadFaults());
+    const { kind, lastLines } = this.#latest.get(check) ?? {};
+    return (
+      kind === 'unreachable' || (kind === 'failed' && (this.#run.hadFaults() || lastLines?.length === 0))
+    );
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

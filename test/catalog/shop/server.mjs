@@ -10,6 +10,13 @@ const [name, address, db, data, behavior, crash] = process.argv.slice(2);
 /** How long a key stays locked after its order has failed. */
 const LOCK_MS = { 'keys-stay-locked': Infinity, 'locks-expire': 30_000 };
 
+/** The response to a payment for an old order. */
+const OLD_ORDERS = {
+  'old-orders-expire': [410, 'the order has expired'],
+  'old-orders-fail': [500, 'the archive is offline'],
+  'old-orders-lock': [423, 'the order is locked'],
+};
+
 /** Returns the handler of the database, which maps keys to rows and syncs every change. */
 function database() {
   const journal = openSync(`${data}/journal`, 'a');
@@ -28,7 +35,7 @@ function database() {
     const row = rows.get(key);
     if (verb === 'count') return [200, rows.size];
     if (verb === 'insert' && !row) put(key, { number: rows.size, charges: 1 });
-    if (verb === 'charge') put(key, { number: rows.size, charges: (row?.charges ?? 0) + 1 });
+    if (verb === 'charge') put(key, { number: row?.number ?? rows.size, charges: (row?.charges ?? 0) + 1 });
     if (verb === 'delete') put(key, null);
     return rows.get(key)
       ? [200, { ...rows.get(key), newer: rows.size - rows.get(key).number }]
@@ -81,6 +88,8 @@ function api() {
     if (behavior === 'sheds-load' && writes % 4 === 0) return [503, 'the shop is shedding load'];
     if (behavior === 'one-is-locked' && name === 'api2') return [409, 'the table is locked'];
     if (behavior === 'rots' && writes % 4 === 0) return [500, 'the index is corrupt'];
+    if (behavior === 'rots-in-html' && isBack(1000))
+      return [500, `<style>${'p { margin: 0 }'.repeat(200)}</style><p>the index is corrupt</p>`];
     if (behavior === 'no-route') return [404, 'no such route'];
     if (behavior === 'loses-sessions' && writes % 5 === 0) return [401, 'who are you?'];
     if (behavior === 'keys-in-memory')
@@ -146,9 +155,13 @@ function api() {
       behavior.startsWith('old-orders-') &&
       (await ask('get', key))[1].newer > 25
     )
-      return behavior === 'old-orders-expire'
-        ? [410, 'the order has expired']
-        : [500, 'the archive is offline'];
+      return OLD_ORDERS[behavior];
+    if (resource === 'payments' && behavior === 'recharges-old' && (await ask('get', key))[1].newer > 25)
+      return await ask('charge', key);
+    if (resource === 'receipts')
+      return behavior === 'no-receipts' || (behavior === 'receipts-stop' && isBack())
+        ? [403, 'not allowed']
+        : [200, key];
     if (resource === 'payments' && behavior === 'drops-old-paid' && (await ask('get', key))[1].newer > 25)
       return await ask('delete', key).then(() => [200, 'paid']);
     if (resource === 'payments' && behavior === 'payments-get-lost' && ++requests % 4 === 0)

@@ -179,6 +179,7 @@ export default defineSystem({
       },
       after: { pay: 'order' },
       invariants: {
+        ...charged,
         'a confirmed order keeps its number': {
           forEachKey: true,
           async always(context) {
@@ -244,6 +245,18 @@ export default defineSystem({
           always: ({ key, earlier }) => !earlier['order'] || earlier['order'].keys.pop() === key,
         },
       },
+    }),
+    application({
+      name: 'receipts',
+      actions: {
+        order: async (context) => (await order(context), (await send('GET', 'receipts')(context)).text()),
+      },
+      invariants: charged,
+    }),
+    application({
+      name: 'typo',
+      actions: { order },
+      invariants: { found: { always: ({ key }) => key !== '' } },
     }),
     application({
       name: 'retries',

@@ -111,6 +111,15 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       if (trouble === 'wedges' && f !== 'read' && upMs() > 5000) await new Promise(() => {});
       if (trouble === 'backups' && f !== 'read' && upMs() % 4000 > 1000)
         throw new NotApplied('a backup is running');
+      if (trouble === 'key-stays-locked' && wasRestarted && f !== 'read' && request.key === 'x1')
+        throw new NotApplied('the key is locked');
+      if (trouble === 'lock-expires' && wasRestarted && f !== 'read' && request.key === 'x1' && upMs() < 8000)
+        throw new NotApplied('the key is locked');
+      if (trouble === 'pool-shrinks' && wasRestarted && f !== 'read' && random.below(12) > 0)
+        throw new NotApplied('the pool is exhausted');
+      if (trouble === 'contention' && f !== 'read' && random.below(4) > 0)
+        throw new NotApplied('the transaction conflicted');
+      if (trouble === 'stops-confirming' && wasRestarted && id === 'n3' && f === 'finish') return undefined;
       if (trouble === 'never-writes' && f !== 'read') throw new NotApplied('the store is read-only');
       if (isUnlucky && f === 'read') throw new Error('checksum mismatch');
       const isIdle = wasRestarted && id === 'n3' && trouble?.endsWith('-gives-up');

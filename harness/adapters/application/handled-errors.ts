@@ -1,0 +1,39 @@
+import type { Exchanges, StatusError } from './exchanges.ts';
+
+/** The number of an action's first calls that show which refusals are a part of its normal course. */
+const FIRST_CALLS = 5;
+/** A refusal that the first calls did not get is an error once this many calls in a row have got one. */
+const CALLS_IN_ROW = 10;
+
+/**
+ * Brings the errors that a function has handled or ignored into the history, where they need an explanation. Retries
+ * and fallbacks would otherwise hide an application that has not recovered.
+ */
+export class HandledErrors {
+  readonly #thrown = new Set<string>();
+  readonly #actions = new Map<string, { calls: number; inRow: number; readonly usual: Set<number> }>();
+
+  /**
+   * Notes a successful call of an action, and returns the error that it has hidden, if any. An action may expect a status
+   * such as 404, so a refusal counts only if the action did not get it at first, and now gets it all the time.
+   */
+  ofAction(action: string, { serverError, refusals }: Exchanges): StatusError | undefined {
+    const seen = this.#actions.get(action) ?? { calls: 0, inRow: 0, usual: new Set() };
+    this.#actions.set(action, seen);
+    if (++seen.calls <= FIRST_CALLS) for (const { status } of refusals) seen.usual.add(status);
+    const unusual = refusals.find(({ status }) => !seen.usual.has(status));
+    seen.inRow = unusual ? seen.inRow + 1 : 0;
+    return serverError ?? (seen.inRow >= CALLS_IN_ROW ? unusual : undefined);
+  }
+
+  /**
+   * Throws the hidden error of a call in the final phase, which then repeats the call. The repetition, which has the same
+   * `identity`, is left alone, so that the phase can end even if the errors are frequent and expected.
+   */
+  rethrow(identity: readonly unknown[], error: StatusError | undefined): void {
+    const id = JSON.stringify(identity);
+    if (this.#thrown.delete(id) || error === undefined) return;
+    this.#thrown.add(id);
+    throw error;
+  }
+}
