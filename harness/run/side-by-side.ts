@@ -1,7 +1,7 @@
 /** Decides when the machine has room for another test on real nodes. */
 import { cpus, getPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LIGHT_RATE } from '../plan/swarm/role.ts';
+import { LIGHT_RATE } from '../plan/swarm/swarm-kind.ts';
 import type { Plan } from '../record/plan.ts';
 
 /**

@@ -1,8 +1,8 @@
 import { SIMULATED_TEST_MS } from '../../harness/plan/swarm/divide.ts';
 import { application, kit, oneServer, programs, realCluster } from '../../harness/plan/swarm/kinds.ts';
-import { LIGHT_RATE, lightClients, roleOf, stepsOf, type SwarmRole } from '../../harness/plan/swarm/role.ts';
+import { roleOf, stepsOf, type SwarmRole } from '../../harness/plan/swarm/role.ts';
 import { applicationTimeMs } from '../../harness/plan/swarm/schedule-application.ts';
-import { shapeOf, type SwarmKind } from '../../harness/plan/swarm/swarm-kind.ts';
+import { LIGHT_RATE, shapeOf, type SwarmKind } from '../../harness/plan/swarm/swarm-kind.ts';
 import { TIME_MS } from '../../harness/plan/test-options.ts';
 import { HEAVY_PROCESSORS } from '../../harness/run/side-by-side.ts';
 
@@ -27,7 +27,7 @@ function sizes(kind: SwarmKind, role: SwarmRole): string {
   const { nodes, clients, rates } = shapeOf(kind, role);
   return [
     choices(nodes),
-    choices(nodes.flatMap((count) => (role.isLight ? lightClients(count) : (clients?.(count, false) ?? [])))),
+    choices(nodes.flatMap((count) => clients?.(count, false) ?? [])),
     role.isLight ? `at most ${LIGHT_RATE}` : choices(rates, 'the system’s'),
   ].join(' | ');
 }
@@ -91,7 +91,7 @@ ${orderTable(realCluster)} Half of the tests also run the system's maintenance c
 
 ## ${oneServer.title}
 
-Every test injects all the common faults, such as kills and pauses, and a random selection of the others. It injects one at a time, about ${oneServer.defaults?.(1).nemesisInterval} ms apart, and network faults affect the clients' connections. It also runs the system's maintenance commands, and half of the tests with transactions run nothing else, about ${oneServer.defaults?.(1, true).nemesisInterval} ms apart. A test has ${choices(clients?.(1, false))} clients, or ${choices(clients?.(1, true))} if it runs transactions. Of every ${oneServer.cycle.length} tests, the first ${oneServer.cycle.indexOf('light mix')} run at the system's rate, and the others are light and have ${lightClients(1)} clients.
+Every test injects all the common faults, such as kills and pauses, and a random selection of the others. It injects one at a time, about ${oneServer.defaults?.(1).nemesisInterval} ms apart, and network faults affect the clients' connections. It also runs the system's maintenance commands, and half of the tests with transactions run nothing else, about ${oneServer.defaults?.(1, true).nemesisInterval} ms apart. A test has ${choices(clients?.(1, false))} clients, or ${choices(clients?.(1, true))} if it runs transactions. Of every ${oneServer.cycle.length} tests, the first ${oneServer.cycle.indexOf('light mix')} run at the system's rate, and the others are light and have ${choices(shapeOf(oneServer, { faults: 'mix', isLight: true }).clients?.(1, false))} clients.
 
 ## ${application.title}
 

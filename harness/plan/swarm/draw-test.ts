@@ -12,7 +12,7 @@ import { isPromised, promisesOf, refutableBy, workloadFor, workloadsFor } from '
 import { realSeedAt } from './divide.ts';
 import { hasTransactions, prefersQuiet } from './draw-faults.ts';
 import { kindOf } from './kinds.ts';
-import { LIGHT_RATE, lightClients, roleOf, type SwarmRole } from './role.ts';
+import { roleOf, type SwarmRole } from './role.ts';
 import { shapeOf } from './swarm-kind.ts';
 import type { Pairs, TestOptions } from '../test-options.ts';
 import { traitsOf } from '../../traits.ts';
@@ -104,11 +104,11 @@ async function dealTest(
   const definition = definitionOf(system, workload);
   const kind = kindOf(traits, size, definition?.hasProperties);
   const role = { ...roleOf(kind, seed, position), favorsMaintenance };
-  const shape = shapeOf(kind, role);
   const isTransactional = hasTransactions(definition);
   // Bugs in the isolation of transactions are races between operations, which a light load would rarely produce.
   const isLight = role.isLight === true && !isTransactional && given.rate === undefined;
-  const rate = isLight ? LIGHT_RATE : shape.rates && random.fork('rate').pick(shape.rates);
+  const shape = shapeOf(kind, { ...role, isLight });
+  const rate = shape.rates && random.fork('rate').pick(shape.rates);
   const ownRate = system.rate ?? (isLight ? definition?.pace?.(definition.defaults, 0).rate : undefined);
   const clients = shape.clients?.(size, isTransactional);
   const intervalsMs = typeof role.faults === 'object' ? shape.intervalsMs?.(role.faults.parts) : undefined;
@@ -123,12 +123,9 @@ async function dealTest(
     options: drawnOptions,
     with: await drawWorkloadOptions(system, workload, options, given.with ?? {}, random.fork('with'), dealer),
     nodes,
-    clients:
-      given.clients ??
-      (isLight ? lightClients(size) : clients && dealer.pick('clients', clients, random.fork('clients'))),
+    clients: given.clients ?? (clients && dealer.pick('clients', clients, random.fork('clients'))),
     rate:
-      given.rate ??
-      (shape.isFrugal || isLight ? Math.min(ownRate ?? Infinity, rate ?? Infinity) : (ownRate ?? rate)),
+      given.rate ?? (shape.isFrugal ? Math.min(ownRate ?? Infinity, rate ?? Infinity) : (ownRate ?? rate)),
     nemesisInterval:
       given.nemesisInterval ??
       defaults?.nemesisInterval ??

@@ -10,7 +10,7 @@ import { seeded } from '../../random.ts';
  * - `any` lets the test's seed choose between `scenario`, `tour` and `mix`.
  * - `heavy tour` and `heavy scenario` last twice as long, and run enough operations to trigger compaction and log
  *   rotation. The former injects the most basic kinds of fault.
- * - A `light` test runs at most {@link LIGHT_RATE} operations per second, so that several can run side by side.
+ * - A `light` test runs few operations, so that several can run side by side.
  */
 export type SwarmStep =
   | 'any'
@@ -19,14 +19,6 @@ export type SwarmStep =
   | 'tour'
   | `heavy ${'scenario' | 'tour'}`
   | `light ${'mix' | 'scenario' | 'tour'}`;
-
-/** The highest rate of a light test on real nodes, in operations per second. */
-export const LIGHT_RATE = 50;
-/**
- * Returns the number of clients in a light test. A fault leaves each blocked client with an unknown outcome, and too many
- * of those among few operations would make the test undecided.
- */
-export const lightClients = (nodes: number): number => nodes + 3;
 
 /** The order of the tests in one kind of swarm. */
 export interface Order {
@@ -73,7 +65,7 @@ export interface SwarmRole {
    */
   readonly turn?: { readonly number: number; readonly seed: number };
   readonly isHeavy?: true;
-  readonly isLight?: true;
+  readonly isLight?: boolean;
   /** True if the test exercises the system's maintenance commands. This is chosen together with the test's settings. */
   readonly favorsMaintenance?: boolean;
 }

@@ -57,8 +57,17 @@ export interface TestToDraw {
   readonly hasTransactions?: boolean | undefined;
 }
 
+/** The highest rate of a light test on real nodes, in operations per second. */
+export const LIGHT_RATE = 50;
+/**
+ * The load of a light test. It has few clients, because a fault leaves each blocked client with an unknown outcome, and
+ * too many of those among few operations would make the test undecided.
+ */
+const LIGHT: Partial<Shape> = { clients: (nodes) => [nodes + 3], rates: [LIGHT_RATE], isFrugal: true };
+
 /** Returns the shape of a test that has the given role. */
-export function shapeOf({ shapes }: SwarmKind, { faults, turn, isHeavy }: SwarmRole): Shape {
+export function shapeOf({ shapes }: SwarmKind, { faults, turn, isHeavy, isLight }: SwarmRole): Shape {
   const name = isHeavy ? 'heavy' : turn ? 'turn' : typeof faults === 'object' ? 'tour' : faults;
-  return (name === 'scenario' ? undefined : shapes[name]) ?? shapes.other;
+  const shape = (name === 'scenario' ? undefined : shapes[name]) ?? shapes.other;
+  return isLight ? { ...shape, ...LIGHT } : shape;
 }
