@@ -32,9 +32,9 @@ const BURST = 3;
 /** If a particular client has not asked for its probe after this many nanoseconds, it is gone, and any client will do. */
 const ABSENT_NS = 2e9;
 
-/** Returns whether a call was rejected in an abnormal way that leaves its client and the client's session in use. */
-export const isAbnormalRejection = ({ type, isUnsent, isRefused }: Observation<Operations>): boolean =>
-  type === 'fail' && !isUnsent && !isRefused;
+/** Returns whether a call was rejected in a way that leaves its client and the client's session in use. */
+export const isRejection = ({ type, isUnsent }: Observation<Operations>): boolean =>
+  type === 'fail' && !isUnsent;
 
 /** An action is normally accepted if it succeeds this many times before its first refusal. */
 const FIRST_SUCCESSES = 10;
@@ -68,7 +68,7 @@ export interface RecoveryOptions {
   /** The maximum number of calls that are in progress at the same time. */
   readonly concurrency: number;
   /**
-   * If clients keep sessions, this maps each process whose last call was {@link isAbnormalRejection | rejected} to the action
+   * If clients keep sessions, this maps each process whose last call was {@link isRejection | rejected} to the action
    * of that call. The action must work again for that very client.
    */
   readonly rejected?: ReadonlyMap<number, string>;
@@ -172,7 +172,7 @@ export class RecoveryProbes implements OperationGenerator<Operations> {
    */
   #failed(attempts: Attempts, event: Observation<Operations>): void {
     const { type, process, f, isUnsent, isRefused } = event;
-    if (this.#options.rejected && isAbnormalRejection(event)) this.#probe(process, attempts.probe);
+    if (this.#options.rejected && isRejection(event) && !isRefused) this.#probe(process, attempts.probe);
     const keepsKey = type === 'fail' && !isUnsent && attempts.step > 0 && attempts.refusals++ < MAX_REFUSALS;
     const isThrottled =
       attempts.hasPaused && attempts.streak < BURST && !this.#options.earlyRefusals.actions.has(f);

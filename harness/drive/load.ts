@@ -25,6 +25,7 @@ import {
   type OutcomeCounts,
 } from './outcome-recorder.ts';
 import { PendingOperations } from './pending-operations.ts';
+import type { EndedWrite } from './refused-writes.ts';
 import { RunningPhase } from './running-phase.ts';
 import type { Triggers } from './triggers.ts';
 import { ClientSession, Sessions, type SessionRules } from './sessions.ts';
@@ -80,8 +81,8 @@ export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientM
   readonly random: Random;
   readonly triggers: Triggers;
   readonly suspects: SuspectNodes;
-  /** Called for each write that has ended, with the time of its invocation. It was acknowledged unless it has an error. */
-  readonly onWrite?: (name: string, invokedAt: number, key?: Key, error?: string) => void;
+  /** Called for each write that has ended. */
+  readonly onWrite?: (write: EndedWrite) => void;
 }
 
 /**
@@ -671,7 +672,7 @@ export class Load {
     else this.#track(f, node, invokedAt, isEmpty ? NOTHING_RECEIVED : undefined, true);
     if (!operation.isRead) {
       if (type === 'ok') this.#request.triggers.happened(`${f} was acknowledged`, node);
-      this.#request.onWrite?.(f, invokedAt, key, type === 'ok' ? undefined : (error ?? ''));
+      this.#request.onWrite?.({ f, invokedAt, process, node, key, value: operation.value, error });
     }
     try {
       this.#phase?.source.observe?.({

@@ -1,4 +1,4 @@
-import type { Key, Operations } from 'knossos-js';
+import type { Operations } from 'knossos-js';
 import type { Phase } from '../record/plan.ts';
 import type { OperationGenerator } from '../workload.ts';
 import type { Node } from '../runtime.ts';
@@ -6,7 +6,7 @@ import { aftermathOf, isNoAnswer, LATE_ANSWER_NS } from '../support/error-kinds.
 import type { ClientPrograms } from './client-programs.ts';
 import type { Nemesis } from './nemesis.ts';
 import { extendedWhileBusy, isOverloaded } from './ready.ts';
-import { RefusedWrites } from './refused-writes.ts';
+import { RefusedWrites, type EndedWrite } from './refused-writes.ts';
 import type { DriveRequest } from './request.ts';
 import { CONNECT, type BrokenOperation, type WorkingOperations } from './working-operations.ts';
 
@@ -53,7 +53,7 @@ export interface RecoveryCheckRequest extends DriveRequest {
  *   when another node is missing.
  * - Every kind of operation that worked before must work again, at as many nodes as before. Otherwise the run is
  *   undecided.
- * - Writes must succeed about as often as before, and on the keys that had been written before.
+ * - Writes must succeed about as often as before, and for the same keys, clients and features.
  * - Errors must stop. The load goes on until they do, or until the faults no longer explain them.
  *
  * A failure counts as a violation only if the same run shows that the system can do better. That is the case if the
@@ -87,10 +87,10 @@ export class RecoveryCheck {
     this.#request = request;
   }
 
-  /** Called for each write that has ended. It was acknowledged unless it has an error. */
-  onWrite(name: string, invokedAt: number, key?: Key, error?: string): void {
-    this.#refused.healed(this.#healedAt);
-    this.#refused.add(key, invokedAt, error, this.#request.nemesis.hadFaults);
+  /** Called for each write that has ended. */
+  onWrite(write: EndedWrite): void {
+    const { f: name, invokedAt, error } = write;
+    this.#refused.add(write, this.#request.nemesis.hadFaults, this.#healedAt);
     if (error !== undefined) return;
     this.#writes++;
     this.#names.add(name);

@@ -4,72 +4,121 @@ import type { Key } from 'knossos-js';
 const WINDOW = 50;
 /** Writes have not recovered while their share of successes is this many times lower than before the faults. */
 const DECLINE = 4;
-/** The failures on a key are not a coincidence if their chance before the faults would have been less than this. */
-const UNLIKELY = 1e-6;
+/** A series of failures is no coincidence if it is this long, and its chance before the faults was less than this. */
+const UNLIKELY = { failures: 10, chance: 1e-6 };
 
-/** The writes to one key that have failed since the faults were healed. Times are in nanoseconds. */
+/** A write that has ended. Times in this file are in nanoseconds. */
+export interface EndedWrite {
+  readonly f: string;
+  readonly invokedAt: number;
+  readonly process?: number;
+  readonly node?: string;
+  readonly key?: Key | undefined;
+  readonly value?: unknown;
+  /** The write was acknowledged unless this is set. */
+  readonly error?: string | undefined;
+}
+
+/** A group of writes that used to succeed, and have all failed since the faults were healed. */
 interface Series {
-  failures: number;
-  /** The time at which the latest of them was invoked. */
-  lastAt: number;
-  error: string;
+  readonly name: string;
+  readonly failures: number;
+  readonly last: EndedWrite;
+}
+
+/** Divides the writes into groups by one of their properties, such as the key. */
+class Groups<Group> {
+  readonly failing = new Map<Group, Series>();
+  /** The time at which the latest successful write of each group was invoked. */
+  readonly #succeededAt = new Map<Group, number>();
+  readonly #nameOf: (group: Group) => string;
+
+  constructor(nameOf: (group: Group) => string) {
+    this.#nameOf = nameOf;
+  }
+
+  add(group: Group | undefined, last: EndedWrite, healedAt: number): void {
+    if (group === undefined) return;
+    if (last.error === undefined) {
+      this.#succeededAt.set(group, Math.max(last.invokedAt, this.#succeededAt.get(group) ?? 0));
+      this.failing.delete(group);
+    } else if (last.invokedAt >= healedAt && (this.#succeededAt.get(group) ?? Infinity) < healedAt) {
+      const failures = (this.failing.get(group)?.failures ?? 0) + 1;
+      this.failing.set(group, { name: this.#nameOf(group), failures, last });
+    }
+  }
 }
 
 /**
- * Notices if writes keep failing after the faults although some of them succeed. A single refusal needs no explanation,
- * so nothing else would reveal a key that stays locked, or a pool that has lost most of its connections.
+ * Names the feature that a write needs, if its input is a list of steps, as in a transaction, or a list of records,
+ * such as jobs.
+ */
+function featureOf({ f, value }: EndedWrite): string | undefined {
+  const [first] = Array.isArray(value) ? (value as unknown[]) : [];
+  if (typeof first !== 'object' || first === null) return undefined;
+  if (!Array.isArray(first)) return `calls of ${f} with ${Object.keys(first).join(' and ')}`;
+  const keys = (value as unknown[]).flatMap((step) =>
+    Array.isArray(step) && step[0] !== 'r' ? [step[1] as unknown] : [],
+  );
+  if (keys.length === 0) return undefined;
+  return `calls of ${f} that write ${keys.every((key) => key === keys[0]) ? 'one key' : 'several keys'}`;
+}
+
+/**
+ * Notices if some writes keep failing after the faults although others succeed. A single refusal needs no explanation,
+ * so nothing else would reveal a key that stays locked, a client whose session stays broken, a feature that stays
+ * switched off, or a pool that has lost most of its connections.
  */
 export class RefusedWrites {
   /** Both counts begin at 1, so that a few writes do not make either outcome look impossible. */
   readonly #beforeFaults = { ok: 1, failed: 1 };
-  /** The keys that have been written successfully, each with the time of the latest such write. */
-  readonly #writtenAt = new Map<Key, number>();
+  readonly #keys = new Groups<Key>((key) => `writes to ${key}`);
+  readonly #clients = new Groups<number>((process) => `writes of client ${process}`);
+  readonly #features = new Groups<string>((name) => name);
+  readonly #all = [this.#features, this.#keys, this.#clients];
   #healedAt = -Infinity;
-  /** The keys that were written before the latest healing, and whose writes have all failed since. */
-  readonly #failing = new Map<Key, Series>();
-  /** The errors of the latest writes since the latest healing. A success is represented by `undefined`. */
-  #recent: (string | undefined)[] = [];
+  /** The latest writes since the latest healing. */
+  #recent: EndedWrite[] = [];
 
-  /** Records the outcome of a write, which is a success unless `error` is given. */
-  add(key: Key | undefined, invokedAt: number, error: string | undefined, hadFaults: boolean): void {
-    if (!hadFaults) this.#beforeFaults[error === undefined ? 'ok' : 'failed']++;
-    else if (invokedAt >= this.#healedAt && this.#recent.push(error) > WINDOW) this.#recent.shift();
-    if (key === undefined) return;
-    if (error === undefined) {
-      this.#writtenAt.set(key, invokedAt);
-      this.#failing.delete(key);
-    } else if (invokedAt >= this.#healedAt && (this.#writtenAt.get(key) ?? Infinity) < this.#healedAt)
-      this.#failing.set(key, {
-        failures: (this.#failing.get(key)?.failures ?? 0) + 1,
-        lastAt: invokedAt,
-        error,
-      });
+  /** @param healedAt the time at which a fault was last healed */
+  add(write: EndedWrite, hadFaults: boolean, healedAt: number): void {
+    if (healedAt !== this.#healedAt) {
+      this.#healedAt = healedAt;
+      for (const { failing } of this.#all) failing.clear();
+      this.#recent = [];
+    }
+    if (!hadFaults) this.#beforeFaults[write.error === undefined ? 'ok' : 'failed']++;
+    else if (write.invokedAt >= healedAt && this.#recent.push(write) > WINDOW) this.#recent.shift();
+    // A node that accepts no writes at all may have lost its role, which says nothing about a key or a client.
+    if (write.error !== undefined && !this.#isWritable(write.node)) return;
+    this.#keys.add(write.key, write, healedAt);
+    this.#clients.add(write.process, write, healedAt);
+    this.#features.add(featureOf(write), write, healedAt);
   }
 
-  /** Sets the time at which a fault was last healed, and forgets the failures from before that. */
-  healed(time: number): void {
-    if (time === this.#healedAt) return;
-    this.#healedAt = time;
-    this.#failing.clear();
-    this.#recent = [];
-  }
-
-  /** Returns whether more load is needed to see if writes recover. Keys that were last tried before `since` do not count. */
+  /** Returns whether more load is needed to see if writes recover. A group that was last tried before `since` is ignored. */
   areInDoubt(since: number): boolean {
-    return (
-      this.#hasDeclined ||
-      this.#failing.values().some(({ failures, lastAt }) => failures > 1 && lastAt >= since)
-    );
+    return this.#hasDeclined || this.#failingAt(since).some(({ failures }) => failures > 1);
   }
 
-  /** Describes the writes that have not recovered, if any. A key counts only if it still failed at the time `since`. */
+  /** Describes the writes that have not recovered, if any. A group counts only if it still failed at the time `since`. */
   problem(since: number): { readonly what: string; readonly error: string | undefined } | undefined {
-    for (const [key, { failures, lastAt, error }] of this.#failing)
-      if (lastAt >= since && failures >= 10 && (1 - this.#usualShare) ** failures < UNLIKELY)
-        return { what: `all ${failures} writes to ${key} failed`, error };
+    for (const { name, failures, last } of this.#failingAt(since))
+      if (failures >= UNLIKELY.failures && (1 - this.#usualShare) ** failures < UNLIKELY.chance)
+        return { what: `${failures} ${name} failed in a row`, error: last.error };
     if (!this.#hasDeclined || this.#recent.length < WINDOW) return undefined;
-    const errors = this.#recent.filter((error) => error !== undefined);
+    const errors = this.#recent.flatMap(({ error }) => error ?? []);
     return { what: `${errors.length} of the last ${WINDOW} writes still failed`, error: errors.at(-1) };
+  }
+
+  #isWritable(node: string | undefined): boolean {
+    return this.#recent.some((one) => one.node === node && one.error === undefined);
+  }
+
+  #failingAt(since: number): readonly Series[] {
+    return this.#all
+      .flatMap(({ failing }) => [...failing.values()])
+      .filter(({ last }) => last.invokedAt >= since);
   }
 
   get #usualShare(): number {
@@ -78,7 +127,7 @@ export class RefusedWrites {
   }
 
   get #hasDeclined(): boolean {
-    const successes = this.#recent.filter((error) => error === undefined).length;
+    const successes = this.#recent.filter(({ error }) => error === undefined).length;
     return this.#beforeFaults.ok > 10 && DECLINE * successes < this.#usualShare * this.#recent.length;
   }
 }

@@ -81,7 +81,7 @@ test('a check that fails while no fault is active is a violation, and its output
 test('an exit code during a fault, or after a load that never worked, is neither a violation nor a pass', () => {
   expect(judged(declared, driver, command(7, 'check', FAILED), command(31, 'check', true))).toMatchObject({
     valid: 'unknown',
-    missing: ['failed checks can be trusted'],
+    missing: ['every check had a clear result'],
   });
   expect(judged(declared, command(1, 'driver', new Error()), command(31, 'check', FAILED)).valid).toBe(
     'unknown',

@@ -386,10 +386,10 @@ function findingsOf(run: Evaluations, requires: Plan['requires']): Finding[] {
     recoveryFinding(probes, noun, run),
     isCommands &&
       finding(
-        'failed checks can be trusted',
+        'every check had a clear result',
         doubt &&
           `${doubt.name} failed at ${moment(doubt.time / 1e9)}, possibly because a service was unavailable`,
-        ` Its output was: ${doubt?.seen}. If a check cannot reach a service, the last thing that it prints should be that error.`,
+        ` At that time, ${doubt?.seen}. If a check cannot reach a service, the last thing that it prints should be that error.`,
       ),
     finding(
       'properties were checked after the faults',

@@ -151,6 +151,14 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     says: /order no longer worked .* returned 403/,
   },
   {
+    behavior: 'old-logins-lock',
+    workload: 'logins',
+    about: 'The same happens with 423, which is otherwise a normal refusal.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /order no longer worked .* returned 423/,
+  },
+  {
     behavior: 'keys-stay-locked',
     about: 'An order that failed while the database was down gets 409 for good, although new orders work.',
     restarts: true,

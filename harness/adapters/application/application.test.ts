@@ -53,8 +53,10 @@ test.for<[string[], () => unknown, string]>([
   [['POST a 201', 'GET a 404'], fails, 'Violation'],
   [['POST a 201', 'GET a 0'], fails, 'Error'],
   [['POST a 429'], fails, 'NotApplied'],
-  [['POST a 409'], fails, 'NotApplied'],
-  [['PUT a 412'], fails, 'NotApplied'],
+  [['POST a 201', 'POST a 409'], fails, 'Inexcusable'],
+  [['POST a 409'], () => assert.equal(409, 201), 'NotApplied'],
+  [['POST a 409'], () => assert.equal(undefined, 'paid'), 'NotApplied'],
+  [['PUT a 412'], () => assert.ok(false), 'NotApplied'],
 ])('an action that has received %j ends as expected: %#', async ([responses, action, expected]) => {
   const outcome = await resultOfAction(action, after(...responses), (status) =>
     ROUTINE_STATUSES.includes(status),

@@ -105,17 +105,19 @@ export async function startApplication(
       const missing = prerequisites.find((name) => !Object.hasOwn(earlier, name));
       if (missing !== undefined) throw new NotApplied(`${missing} has not succeeded on this key`);
       const result = await resultOfAction(() => definition.actions[action]?.(context), exchanges, isNormal);
-      const hidden = handled.ofAction(action, exchanges);
+      const hidden = handled.ofAction(action, probe?.via, exchanges);
       if (probe && probe.oldKey === undefined) handled.rethrow([action, probe], hidden);
       end('ok', result);
       if (probe) return { replicas: replicas.working, result };
       replicas.count(routes.chosen, 'accepted');
       return result;
     } catch (error) {
-      // The duplicate of a successful call only shows whether the application accepts duplicates, so it may fail.
+      // The duplicate of a successful call only shows whether the application accepts duplicates, so it may be refused.
       if (
         probe?.oldKey !== undefined &&
-        (Object.hasOwn(earlier, action) || !isStuck(error, exchanges, probe, hasRivals(action, key)))
+        (Object.hasOwn(earlier, action)
+          ? exchanges.failure === undefined
+          : !isStuck(error, exchanges, probe, hasRivals(action, key)))
       )
         return { replicas: [], refused: String(error) };
       if (!isNotApplied(error)) throw error;
@@ -288,6 +290,15 @@ const hasSeenWrongData = (error: unknown, { lastStatus }: Exchanges): error is E
 const isAboutAnswer = (error: unknown, { statuses }: Exchanges): error is AssertionError =>
   isFailedAssertion(error) && statuses.has(error.actual as number) && !isRoutine(error.actual as number);
 
+/**
+ * Returns whether an assertion compared two values of the same kind, other than a response's status. The action then
+ * probably expected the refusal, and found wrong data in its body.
+ */
+const comparesData = ({ actual, expected }: AssertionError, status: number): boolean =>
+  typeof actual === typeof expected &&
+  !['boolean', 'undefined'].includes(typeof actual) &&
+  !shown(actual).includes(String(status));
+
 const unparsable = (cause: unknown, { lastAnswers }: Exchanges): Error =>
   new Inexcusable(`it could not parse the response when ${lastAnswers.at(-1)}`, { cause });
 
@@ -325,9 +336,11 @@ export async function resultOfAction(
     if (failure !== undefined && (isFailedAssertion(error) || isMistake(error)))
       throw failure instanceof StatusError ? refused(failure) : (failure as Error);
     if (isFailedAssertion(error)) {
-      if (lastStatus !== undefined && isRoutine(lastStatus))
-        throw refused(new StatusError(lastAnswers.at(-1) as string, lastStatus));
       const seen = [`an assertion failed: ${describeAssertion(error)}`, ...lastAnswers].join('; ');
+      if (lastStatus !== undefined && isRoutine(lastStatus))
+        throw comparesData(error, lastStatus)
+          ? new Inexcusable(`after a refusal, ${seen}`)
+          : refused(new StatusError(lastAnswers.at(-1) as string, lastStatus));
       throw exchanges.hasRetried ? afterRetry(seen) : new Violation(seen);
     }
     // An action that ignores the status is likely to stumble over the body of a refusal.

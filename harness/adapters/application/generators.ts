@@ -1,14 +1,7 @@
 import type { Key, Operations } from 'knossos-js';
 import { AFTERMATH_NS } from 'knossos-js/authoring';
 import type { Invocation, Observation, OperationGenerator, Property, Turn } from '../../workload.ts';
-import {
-  EarlyRefusals,
-  isAbnormalRejection,
-  PATIENCE_NS,
-  RecoveryProbes,
-  RETRY_NS,
-  STREAK,
-} from '../recovery.ts';
+import { EarlyRefusals, isRejection, PATIENCE_NS, RecoveryProbes, RETRY_NS, STREAK } from '../recovery.ts';
 import { OldKeys, type OldCall } from './old-keys.ts';
 
 type Next = Invocation<Operations> | 'wait' | 'done';
@@ -134,7 +127,7 @@ export class Traffic implements OperationGenerator<Operations> {
     const { type, process, f, key } = event;
     if (key === undefined || !this.#actions.includes(f as string)) return;
     this.earlyRefusals.observe(event);
-    if (isAbnormalRejection(event)) this.rejected.set(process, f as string);
+    if (isRejection(event)) this.rejected.set(process, f as string);
     else if (type !== 'invoke') this.rejected.delete(process);
     this.#learnSteps(type, f as string, key);
     if (type !== 'invoke' && this.#recent.push(key) > RECENT) this.#recent.shift();

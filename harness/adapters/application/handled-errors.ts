@@ -11,19 +11,26 @@ const CALLS_IN_ROW = 10;
  */
 export class HandledErrors {
   readonly #thrown = new Set<string>();
-  readonly #actions = new Map<string, { calls: number; inRow: number; readonly usual: Set<number> }>();
+  readonly #actions = new Map<string, { calls: number; readonly usual: Set<number> }>();
+  /** For each action and replica, the number of calls in a row that have got an unusual refusal. */
+  readonly #inRow = new Map<string, number>();
 
   /**
    * Notes a successful call of an action, and returns the error that it has hidden, if any. An action may expect a status
    * such as 404, so a refusal counts only if the action did not get it at first, and now gets it all the time.
    */
-  ofAction(action: string, { serverError, refusals }: Exchanges): StatusError | undefined {
-    const seen = this.#actions.get(action) ?? { calls: 0, inRow: 0, usual: new Set() };
+  ofAction(
+    action: string,
+    via: string | undefined,
+    { serverError, refusals }: Exchanges,
+  ): StatusError | undefined {
+    const seen = this.#actions.get(action) ?? { calls: 0, usual: new Set() };
     this.#actions.set(action, seen);
     if (++seen.calls <= FIRST_CALLS) for (const { status } of refusals) seen.usual.add(status);
     const unusual = refusals.find(({ status }) => !seen.usual.has(status));
-    seen.inRow = unusual ? seen.inRow + 1 : 0;
-    return serverError ?? (seen.inRow >= CALLS_IN_ROW ? unusual : undefined);
+    const inRow = unusual ? (this.#inRow.get(`${action} ${via}`) ?? 0) + 1 : 0;
+    this.#inRow.set(`${action} ${via}`, inRow);
+    return serverError ?? (inRow >= CALLS_IN_ROW ? unusual : undefined);
   }
 
   /**

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { seeded } from '../../random.ts';
 import { startProgram } from '../../support/start-program.ts';
 import { realTime } from '../../support/time-real.ts';
-import { meaningOf, reportsProblem, untilEnded } from './execute.ts';
+import { mayHaveBeenRefused, meaningOf, reportsProblem, untilEnded } from './execute.ts';
 import { Drivers, finalCommands, isDriver, roleOf, ROLES, selectCommands } from './schedule.ts';
 import { commandsIn } from './templates.ts';
 
@@ -60,6 +60,21 @@ test.for<[string, boolean]>([
   expect(reportsProblem(await endingOf(script), (line) => line === 'placing an order')).toBe(expected);
 });
 
+test('a silent failure is a problem only in a driver that prints the errors of its requests', async () => {
+  expect(reportsProblem(await endingOf('exit 1'), () => false, true)).toBe(true);
+  expect(reportsProblem(await endingOf('exit 22'), () => false, true)).toBe(false);
+  expect(reportsProblem(await endingOf(`${REFUSED}; exit 1`), () => false, true)).toBe(false);
+});
+
+test.for<[string, boolean]>([
+  ['true', true],
+  ['echo "the shop said 503"', true],
+  ['echo "expected 409, got 200"', false],
+  ['echo "k429 is gone"', false],
+])('whether a check that runs `%s` and fails may have been refused: %s', async ([script, expected]) => {
+  expect(mayHaveBeenRefused(await endingOf(`${script}; exit 1`))).toBe(expected);
+});
+
 test('the final phase repeats a driver for a minute at each node, and then a check for 20 s', () => {
   const selected = { first: undefined, drivers: ['serial_driver_a'], checks: ['finally_a', 'finally_b'] };
   const drivers = new Drivers(selected, 1, Infinity);
@@ -96,6 +111,8 @@ test.for([
   ['echo "Exception in thread Thread-1 (check):"; echo "AssertionError: k7 is gone"', 'error'],
   [`echo "Exception in thread Thread-1 (check):"; ${REFUSED}`, 'ok'],
   [`printf 'status \\033[31m429\\033[0m'; exit 1`, 'error'],
+  ['echo "GET /total -> 429"; exit 1', 'error'],
+  ['echo "GET /orders/429 has no total"; exit 1', 'failed'],
   ['echo "HTTP 429"; exit 1', 'error'],
   ['cat < /no/such/file; exit 0', 'error'],
   ['if no-such-program; then exit 1; fi', 'error'],

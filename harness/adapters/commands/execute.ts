@@ -102,7 +102,7 @@ const OWN_ERROR =
 /** Matches the report of an error that ended a thread, which does not affect the exit code in Python or Java. */
 const DEAD_THREAD = /^Exception in thread /;
 /** Matches the words before an HTTP status in a message, in JSON or in the dump of an object. */
-const BEFORE_STATUS = `returned error:|HTTP Error|HTTP/[\\d.]+|^ +actual:|\\b(http_?)?status([ _]?code)?["']?[:=]?`;
+const BEFORE_STATUS = `\\b(GET|POST|PUT|PATCH|DELETE) \\S*/\\S* ?(->|=>|→|:| )|returned error:|HTTP Error|HTTP/[\\d.]+|^ +actual:|\\b(http_?)?status([ _]?code)?["']?[:=]?`;
 const ROUTINE_STATUS = ROUTINE_STATUSES.join('|');
 /** Matches the messages of a program that could not reach a service, or that was told to try again later. */
 const UNREACHABLE = new RegExp(
@@ -146,6 +146,16 @@ const searchedPartOf = (line: string): string =>
 export const isRoutine = ({ lastWords }: Ending): boolean =>
   lastWords.some((words) => lastMessage(words).some((line) => ROUTINE.test(searchedPartOf(line))));
 
+/**
+ * Returns whether a check's last words leave open that it was told to try again later. That is the case if they are
+ * missing, as with `curl -sf`, or if they contain a number that may be such a status.
+ */
+export const mayHaveBeenRefused = ({ lastWords }: Ending): boolean =>
+  lastWords.length === 0 ||
+  lastWords.some((words) =>
+    lastMessage(words).some((line) => /\b(409|42[359]|50[234])\b/.test(searchedPartOf(line))),
+  );
+
 const isUnreachable = (line: string): boolean => UNREACHABLE.test(searchedPartOf(line));
 
 /** Returns the last message in a program's output, together with the stack trace that follows it. */
@@ -167,12 +177,17 @@ const BEFORE_SOURCE = /^\s*File ".*", line \d+|^(file:\/\/)?\/\S+:\d+$/;
  * succeed. Such a command exits with 1 or has failed an assertion, and its last words are a message of its own.
  *
  * @param isUsual returns whether the command also prints this line when it succeeds
+ * @param printsErrors whether the command is known to say so when a request fails, in which case it needs no message
  */
-export function reportsProblem({ code, lastWords }: Ending, isUsual: (line: string) => boolean): boolean {
+export function reportsProblem(
+  { code, lastWords }: Ending,
+  isUsual: (line: string) => boolean,
+  printsErrors = false,
+): boolean {
   const lines = lastWords.flatMap((words) => words.filter((_, i) => !BEFORE_SOURCE.test(words[i - 1] ?? '')));
   return (
     (code === 1 || lines.some((line) => FAILED_ASSERTION.test(line.slice(0, 1000)))) &&
-    !lines.every(isUsual) &&
+    (printsErrors || !lines.every(isUsual)) &&
     !lines.some((line) => isUnreachable(line) || FAILED_REQUEST.test(searchedPartOf(line)))
   );
 }

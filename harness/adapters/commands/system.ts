@@ -7,7 +7,15 @@ import { excerptOf, lastOutputLines } from '../../support/last-output.ts';
 import type { System } from '../../system.ts';
 import { COMMANDS, type Evaluation, type Probe, type Property } from '../../workload.ts';
 import type { ProbeOutput } from '../recovery.ts';
-import { isRoutine, meaningOf, reportsProblem, untilEnded, type Meaning } from './execute.ts';
+import {
+  isRoutine,
+  mayHaveBeenRefused,
+  meaningOf,
+  reportsProblem,
+  untilEnded,
+  type Ending,
+  type Meaning,
+} from './execute.ts';
 import { Drivers, finalCommands, isDriver, roleOf, selectCommands, type FinalCheck } from './schedule.ts';
 import {
   commandsIn,
@@ -122,7 +130,7 @@ class Executions implements AsyncDisposable {
   /** The name of a command that had to be killed in the main phase because it did not exit on its own. */
   #killed: string | undefined;
   /** How the latest execution of each command ended. */
-  readonly #latest = new Map<string, Pick<Meaning, 'kind' | 'lastLines'>>();
+  readonly #latest = new Map<string, { readonly kind: Meaning['kind']; readonly ending: Ending }>();
   /**
    * The `finally_` commands that have succeeded, or have stopped because they could not reach a service. They may have
    * changed the data, and may not expect to run again.
@@ -132,6 +140,8 @@ class Executions implements AsyncDisposable {
   readonly #nodesOf = new Map<string, Set<string>>();
   /** The lines that driver commands have printed when they succeeded, without their numbers. */
   readonly #usualLines = new Set<string>();
+  /** The commands that have printed an error when they could not reach a service. */
+  readonly #printErrors = new Set<string>();
 
   constructor(run: CommandsRun, template: Template, waitMs: number) {
     this.#run = run;
@@ -170,7 +180,8 @@ class Executions implements AsyncDisposable {
       { node, key: key as string | undefined },
       signal,
     );
-    this.#latest.set(name, { kind, lastLines });
+    this.#latest.set(name, { kind, ending });
+    if (kind === 'unreachable') this.#printErrors.add(name);
     if ((kind === 'ok' || kind === 'unreachable') && roleOf(name) === 'finally') this.#haveRun.add(name);
     if (kind === 'ok' && !isDriver(name)) return true;
     if (kind === 'ok') {
@@ -190,16 +201,26 @@ class Executions implements AsyncDisposable {
         lastLines,
         isDoubtful: true,
       };
+    // During the load, a check is not repeated. If it says nothing, only the other commands show that requests fail.
+    const mayBeRefusal =
+      !this.isFinalPhase &&
+      mayHaveBeenRefused(ending) &&
+      (lastLines.length > 0 || this.#printErrors.size > 0);
     if (!isDriver(name) && (kind === 'failed' || staysAway))
       return {
         violated: `${place}it ${what}`,
         lastLines,
-        ...(isDoubtful && roleOf(name) !== 'eventually' && { isDoubtful }),
+        ...((isDoubtful || mayBeRefusal) && roleOf(name) !== 'eventually' && { isDoubtful: true }),
       };
     // The requests of commands are expected to fail during faults. Record the first other failure of each command, so
     // that the result shows its output.
     const isProblem =
-      kind === 'failed' && reportsProblem(ending, (line) => this.#usualLines.has(withoutNumbers(line)));
+      kind === 'failed' &&
+      reportsProblem(
+        ending,
+        (line) => this.#usualLines.has(withoutNumbers(line)),
+        this.#printErrors.has(name),
+      );
     const mayBeRequest = kind !== 'late' && kind !== 'broken' && !isProblem;
     const isNormal = mayBeRequest && isRoutine(ending);
     const isExpected = isNormal || (mayBeRequest && this.#run.hadFaults());
@@ -216,13 +237,14 @@ class Executions implements AsyncDisposable {
 
   /**
    * Returns whether the latest execution of a check may have failed only because the system had not yet recovered. An
-   * exit code does not distinguish a violated rule from a service that is unavailable after a fault. A check that
-   * prints nothing, as with `curl -sf`, may also have met a rate limit.
+   * exit code does not distinguish a violated rule from a service that is unavailable after a fault.
    */
   mayPassLater(check: string): boolean {
-    const { kind, lastLines } = this.#latest.get(check) ?? {};
+    const latest = this.#latest.get(check);
+    if (latest === undefined) return false;
+    const { kind, ending } = latest;
     return (
-      kind === 'unreachable' || (kind === 'failed' && (this.#run.hadFaults() || lastLines?.length === 0))
+      kind === 'unreachable' || (kind === 'failed' && (this.#run.hadFaults() || mayHaveBeenRefused(ending)))
     );
   }
 

@@ -142,6 +142,8 @@ function api() {
       return [401, 'who are you?'];
     if (method === 'POST' && token?.endsWith('old') && behavior === 'old-logins-fail' && isBack())
       return [403, 'the session is broken'];
+    if (method === 'POST' && token?.endsWith('old') && behavior === 'old-logins-lock' && isBack())
+      return [423, 'the session is locked'];
     // The first call with a key places an order, and the second one pays for it.
     if (resource === 'rpc' && !seen.has(key)) return (seen.add(key), await ask('insert', key));
     if (resource === 'rpc') return ++requests % 5 === 0 ? [409, 'a conflict'] : await ask('charge', key);
