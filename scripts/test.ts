@@ -74,8 +74,8 @@ const project = (name: string, through: readonly string[] = [], ...more: readonl
 const parts: readonly Part[] = [
   ...['types', 'lint', 'format', 'unused'].map(check),
   project('unit'),
-  project('slow'),
   { ...project('simulated'), isBackground: true },
+  project('slow'),
   project('smoke'),
   project('browser'),
   project('local', inNamespaces),

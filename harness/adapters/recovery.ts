@@ -6,8 +6,11 @@ type Next = Invocation<Operations> | 'wait' | 'done';
 
 /** How long the system may take to work again after the faults, in milliseconds. */
 export const RECOVERY_MS = 60_000;
-/** How long the final phase keeps repeating a check that has no result, in nanoseconds. */
-export const PATIENCE_NS = 20e9;
+/**
+ * Returns how long the final phase keeps repeating a check that has no result, in nanoseconds. A check that was refused
+ * gets more time, because many rate limits apply per minute.
+ */
+export const patienceNs = (isRefused = false): number => (isRefused ? 65e9 : 20e9);
 /** How long the final phase waits before it repeats an operation that ended in an error, in nanoseconds. */
 export const RETRY_NS = 1e9;
 /**

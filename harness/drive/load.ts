@@ -25,7 +25,7 @@ import {
   type OutcomeCounts,
 } from './outcome-recorder.ts';
 import { PendingOperations } from './pending-operations.ts';
-import type { EndedWrite } from './refused-writes.ts';
+import type { EndedOperation } from './lasting-refusals.ts';
 import { RunningPhase } from './running-phase.ts';
 import type { Triggers } from './triggers.ts';
 import { ClientSession, Sessions, type SessionRules } from './sessions.ts';
@@ -81,8 +81,8 @@ export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientM
   readonly random: Random;
   readonly triggers: Triggers;
   readonly suspects: SuspectNodes;
-  /** Called for each write that has ended. */
-  readonly onWrite?: (write: EndedWrite) => void;
+  /** Called for each operation that has ended. */
+  readonly onEnd?: (operation: EndedOperation) => void;
 }
 
 /**
@@ -663,17 +663,15 @@ export class Load {
     }
     this.#pending.delete(operation);
     this.#targetedReads.onEnd(operation, type);
-    const { process, node, f, key } = operation;
+    const { process, node, f, key, value, isRead } = operation;
     const invokedAt = operation.deadline - this.#request.deadlineMs * 1e6;
     // A consumer that no longer receives anything does not work either, although its calls succeed.
     const isEmpty =
       this.#request.takes?.includes(f) && (output === null || (Array.isArray(output) && output.length === 0));
     if (type !== 'ok') this.#track(f, node, invokedAt, error ?? '', operation.isRefused);
     else this.#track(f, node, invokedAt, isEmpty ? NOTHING_RECEIVED : undefined, true);
-    if (!operation.isRead) {
-      if (type === 'ok') this.#request.triggers.happened(`${f} was acknowledged`, node);
-      this.#request.onWrite?.({ f, invokedAt, process, node, key, value: operation.value, error });
-    }
+    if (type === 'ok' && !isRead) this.#request.triggers.happened(`${f} was acknowledged`, node);
+    this.#request.onEnd?.({ f, isRead, invokedAt, process, node, key, value, error });
     try {
       this.#phase?.source.observe?.({
         process,

@@ -55,7 +55,7 @@ async function checked(given: Given) {
     while (source.next({} as never) !== 'done' && time.now() < (10 + loadSeconds) * 1e9) {
       await time.sleep(490);
       const now = { seconds: time.now() / 1e9 - 10, killed, down: nemesis.downNodes[0]?.node };
-      if (serves(now)) check.onWrite({ f: 'write', invokedAt: time.now() });
+      if (serves(now)) check.onEnd({ process: 0, node: 'n1', f: 'write', invokedAt: time.now() });
     }
   };
   const check = new RecoveryCheck({
@@ -84,7 +84,7 @@ async function checked(given: Given) {
   } as unknown as RecoveryCheckRequest);
   for (const [seconds, name = 'write', node] of writes) {
     nemesis.downNodes = node === undefined ? [] : [{ node, since: 1e9 }];
-    check.onWrite({ f: name, invokedAt: seconds * 1e9 });
+    check.onEnd({ process: 0, node: 'n1', f: name, invokedAt: seconds * 1e9 });
   }
   nemesis.downNodes = [];
   await time.run(async () => {

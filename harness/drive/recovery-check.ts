@@ -6,7 +6,7 @@ import { aftermathOf, isNoAnswer, LATE_ANSWER_NS } from '../support/error-kinds.
 import type { ClientPrograms } from './client-programs.ts';
 import type { Nemesis } from './nemesis.ts';
 import { extendedWhileBusy, isOverloaded } from './ready.ts';
-import { RefusedWrites, type EndedWrite } from './refused-writes.ts';
+import { LastingRefusals, type EndedOperation } from './lasting-refusals.ts';
 import type { DriveRequest } from './request.ts';
 import { CONNECT, type BrokenOperation, type WorkingOperations } from './working-operations.ts';
 
@@ -53,7 +53,7 @@ export interface RecoveryCheckRequest extends DriveRequest {
  *   when another node is missing.
  * - Every kind of operation that worked before must work again, at as many nodes as before. Otherwise the run is
  *   undecided.
- * - Writes must succeed about as often as before, and for the same keys, clients and features.
+ * - Operations must succeed about as often as before, and writes must do so for the same keys, clients and features.
  * - Errors must stop. The load goes on until they do, or until the faults no longer explain them.
  *
  * A failure counts as a violation only if the same run shows that the system can do better. That is the case if the
@@ -63,7 +63,7 @@ export interface RecoveryCheckRequest extends DriveRequest {
  */
 export class RecoveryCheck {
   readonly #request: RecoveryCheckRequest;
-  readonly #refused = new RefusedWrites();
+  readonly #refused = new LastingRefusals();
   #writes = 0;
   /** The time at which the check began. */
   #began = 0;
@@ -87,11 +87,11 @@ export class RecoveryCheck {
     this.#request = request;
   }
 
-  /** Called for each write that has ended. */
-  onWrite(write: EndedWrite): void {
-    const { f: name, invokedAt, error } = write;
-    this.#refused.add(write, this.#request.nemesis.hadFaults, this.#healedAt);
-    if (error !== undefined) return;
+  /** Called for each operation that has ended. */
+  onEnd(operation: EndedOperation): void {
+    const { f: name, invokedAt, isRead, error } = operation;
+    this.#refused.add(operation, this.#request.nemesis.hadFaults, this.#healedAt);
+    if (isRead || error !== undefined) return;
     this.#writes++;
     this.#names.add(name);
     this.#lastWriteAt = Math.max(this.#lastWriteAt, invokedAt);
@@ -253,7 +253,7 @@ export class RecoveryCheck {
     return this.#refused.areInDoubt(time.now() - (plan.deadlineMs + untriedMs) * 1e6);
   }
 
-  /** Waits until writes succeed as they used to, and records it if they do not within the given time. */
+  /** Waits until operations succeed as they used to, and records it if they do not within the given time. */
   async #untilRefusalsStop(seconds: number): Promise<void> {
     const { system, time, signal } = this.#request;
     const since = time.now();
@@ -264,7 +264,7 @@ export class RecoveryCheck {
     const problem = this.#refused.problem(this.#healedAt + aftermathOf(system.electionSeconds));
     if (problem !== undefined)
       this.#doubt(
-        `${problem.what} after all faults were healed, although such writes had succeeded earlier. The last error was “${problem.error?.slice(0, 200)}”. If the system needs more time to recover, raise its \`electionSeconds\``,
+        `${problem.what} after all faults were healed, although they had succeeded earlier. The last error was “${problem.error?.slice(0, 200)}”. If the system needs more time to recover, raise its \`electionSeconds\``,
       );
   }
 

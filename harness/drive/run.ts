@@ -209,7 +209,7 @@ export class RunDriver {
         mayAnswerAtOnce: traits.mayAnswerAtOnce || Object.keys(request.system.ports).length === 0,
         virtualTime: traits.hasVirtualTime ? request.time : undefined,
         random: this.#random,
-        onWrite: (write) => this.#recovery.onWrite(write),
+        onEnd: (operation) => this.#recovery.onEnd(operation),
       },
       () => this.#reportProgress(),
     );

@@ -448,7 +448,7 @@ function inexcusableFinding({ inexcusable }: Evaluations, isCommands: boolean): 
     first && `“${first.f}” failed ${times} in a way that a fault does not explain`,
     isCommands
       ? ` At ${moment((first?.callTime ?? 0) / 1e9)}, it ${first?.error}. If only a request has failed, a driver should print that error, or exit with a code other than 1.`
-      : ` The first error was “${first?.error}”. Either the function has a bug, or the system gave it unexpected data.`,
+      : ` The first error was “${first?.error}”. Either the function has a bug, or the system gave it unexpected data. If the error is normal, list it in the system’s \`expectedErrors\`.`,
   );
 }
 

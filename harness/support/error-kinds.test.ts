@@ -6,6 +6,7 @@ test.for<[string, boolean]>([
   ['POST api/checksum/k9 returned 500 {"error":"connect ECONNREFUSED"}', false],
   [`${'x'.repeat(3000)}: the index is corrupt`, true],
   ["Table 't' is marked as crashed and should be repaired", true],
+  ['another server process exited abnormally and possibly corrupted shared memory', false],
   ['starting up, 0 corrupt pages so far', false],
   ['starting up, 10 corrupt pages so far', true],
 ])('whether “%s” speaks of damaged data: %s', ([message, expected]) => {

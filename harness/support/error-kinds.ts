@@ -25,7 +25,7 @@ export const kindOfError = (message: string): string =>
  * explain these.
  */
 const DAMAGE =
-  /(?<!\b(0|no) )corrupt|\bXX00[12]\b|missing chunk|invalid page|image is malformed|is not a database|\bread only \d+ of \d+ bytes|\b(checksum|crc\d*)\b.*\b(mismatch|fail|error|invalid|wrong|does not match)|\b(bad|invalid|wrong|incorrect) (checksum|crc)|\btorn (page|write|record|row)|\bdamaged\b|marked as crashed|incorrect key file|unexpected (chunk|zero page)|structure needs cleaning|\b(bad|invalid) magic|\bdata loss\b/i;
+  /(?<!\b(0|no) )corrupt(?!ed shared memory)|\bXX00[12]\b|missing chunk|invalid page|image is malformed|is not a database|\bread only \d+ of \d+ bytes|\b(checksum|crc\d*)\b.*\b(mismatch|fail|error|invalid|wrong|does not match)|\b(bad|invalid|wrong|incorrect) (checksum|crc)|\btorn (page|write|record|row)|\bdamaged\b|marked as crashed|incorrect key file|unexpected (chunk|zero page)|structure needs cleaning|\b(bad|invalid) magic|\bdata loss\b/i;
 
 /** Returns whether an error message speaks of damaged data, such as a wrong checksum. */
 export const soundsLikeDamage = (message: string): boolean =>
@@ -36,7 +36,8 @@ export const soundsLikeDamage = (message: string): boolean =>
 /** Returns the first passage that speaks of damaged data in a long text, such as an error page or a stack trace. */
 export function passageAboutDamage(text: string): string | undefined {
   const passage = text.match(/[^<>\n]{1,1000}/g)?.find(soundsLikeDamage);
-  return passage?.slice(Math.max(0, passage.search(DAMAGE) - 100));
+  const start = (passage?.search(DAMAGE) ?? 0) - 100;
+  return start > 0 ? `…${passage?.slice(start)}` : passage;
 }
 
 /** This many characters are searched at each end of a message, because a long statement may precede the reason. */

@@ -196,6 +196,15 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     says: /returned 403/,
   },
   {
+    behavior: 'reads-stay-forbidden',
+    workload: 'lenient',
+    about:
+      'After a restart, every read of an invariant gets 403 for good, and the invariant objects only to 404.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /returned 403/,
+  },
+  {
     behavior: 'rots-in-html',
     about: 'Just after a restart, orders get a long error page whose end reports a corrupt index.',
     restarts: true,

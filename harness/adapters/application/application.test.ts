@@ -24,6 +24,7 @@ const fails = () => assert.equal(2, 1);
 const failsInJest = () => {
   throw Object.assign(new Error('expect(received).toBe(expected)'), { matcherResult: { pass: false } });
 };
+const throws = () => Promise.reject(new Error('the total is wrong'));
 const returns = () => 'done';
 
 test.for<[string[], () => unknown, string]>([
@@ -45,6 +46,10 @@ test.for<[string[], () => unknown, string]>([
   [['POST a 408'], returns, 'Error'],
   [['POST a 503'], returns, 'Error'],
   [['POST a 201'], () => new Response(null, { status: 404 }), 'Error'],
+  [['POST a 201'], throws, 'Inexcusable'],
+  [['POST a 202'], throws, 'Error'],
+  [['POST a 201', 'GET a 200', 'GET a 200'], throws, 'Error'],
+  [['POST a 201', 'GET b 400 checksum mismatch'], returns, 'Error'],
   [['POST a 201'], fails, 'Violation'],
   [['POST a 201'], failsInJest, 'Violation'],
   [['POST a 201'], () => expect(2).toBe(1), 'Violation'],
@@ -108,7 +113,8 @@ test('no fault excuses an invariant that throws its own error about the data tha
   await expect(evaluate(throwing(), 'GET a 404')).rejects.toHaveProperty('name', 'Inexcusable');
   await expect(evaluate(throwing(failed), 'GET a 200')).rejects.toHaveProperty('name', 'Inexcusable');
   // The body of a successful response may report an outage, as in GraphQL.
-  await expect(evaluate(throwing(), 'POST a 200')).rejects.toHaveProperty('name', 'Error');
+  await expect(evaluate(throwing(), 'POST a 200 {"errors":[]}')).rejects.toHaveProperty('name', 'Error');
+  await expect(evaluate(throwing(), 'GET a 200 {"total":84}')).rejects.toHaveProperty('name', 'Inexcusable');
   await expect(evaluate(throwing(), 'GET a 0', 'GET b 404')).rejects.toThrow('refused');
 });
 

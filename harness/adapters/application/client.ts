@@ -105,7 +105,7 @@ export async function startApplication(
       const missing = prerequisites.find((name) => !Object.hasOwn(earlier, name));
       if (missing !== undefined) throw new NotApplied(`${missing} has not succeeded on this key`);
       const result = await resultOfAction(() => definition.actions[action]?.(context), exchanges, isNormal);
-      const hidden = handled.ofAction(action, probe?.via, exchanges);
+      const hidden = handled.note('action', action, probe?.via, exchanges);
       if (probe && probe.oldKey === undefined) handled.rethrow([action, probe], hidden);
       end('ok', result);
       if (probe) return { replicas: replicas.working, result };
@@ -133,11 +133,10 @@ export async function startApplication(
     const { key, signal } = call;
     const calls = log.viewFromNow(key);
     const stream = random.fork(`${invariant.name} ${key} ${time.now()}`);
-    const all: Exchanges[] = [];
-    const evaluateWith = (routes: Routes): Promise<Evaluation> => {
+    let hidden: StatusError | undefined;
+    const evaluateWith = async (routes: Routes): Promise<Evaluation> => {
       const exchanges = new Exchanges();
-      all.push(exchanges);
-      return evaluation(invariant, exchanges, {
+      const found = await evaluation(invariant, exchanges, {
         ...servicesFor(services, { random: stream.fork('values'), signal }, routes, exchanges),
         get node() {
           return routes.choose(place.all, place.own);
@@ -155,6 +154,8 @@ export async function startApplication(
           return String(key);
         },
       });
+      if (found === true) hidden = handled.note('invariant', invariant.name, routes.via, exchanges) ?? hidden;
+      return found;
     };
     const routes = new Routes(stream);
     const first = await evaluateWith(routes);
@@ -165,7 +166,7 @@ export async function startApplication(
       if (result.status === 'fulfilled' && result.value !== true)
         return { ...result.value, violated: `at ${others[i]}, ${result.value.violated}` };
     for (const result of results) if (result.status === 'rejected') throw result.reason as Error;
-    handled.rethrow([invariant.name, key], all.find(({ serverError }) => serverError)?.serverError);
+    handled.rethrow([invariant.name, key], hidden);
     return true;
   };
   /** Adds the requests on a key to a failed evaluation, so that the report can show them. */
@@ -286,6 +287,27 @@ const hasSeenWrongData = (error: unknown, { lastStatus }: Exchanges): error is E
   !isNotApplied(error) &&
   !isMistake(error);
 
+/** Matches the words with which a successful response, as in GraphQL, or a function says that something is not done. */
+const NOT_DONE =
+  /\berr(or)?s?\b|fail|unavailable|refused|time(d |-)?out|pending|retry|later|\byet\b|ready|"(ok|success)": ?false/i;
+
+/**
+ * Returns whether a function has thrown a plain error although all of its requests succeeded, and neither the error
+ * nor the responses speak of an outage. The function has then found something wrong with the data.
+ */
+const rejectsData = (error: unknown, exchanges: Exchanges): error is Error =>
+  error instanceof Error &&
+  error.cause === undefined &&
+  !('code' in error) &&
+  error.name === 'Error' &&
+  exchanges.statuses.size > 0 &&
+  exchanges.statuses.values().every((status) => status === 200 || status === 201) &&
+  !(exchanges.failure || exchanges.mayBeCutOff || exchanges.hasPolled) &&
+  ![error.message, ...exchanges.lastAnswers].some((text) => NOT_DONE.test(text));
+
+const ownError = (cause: Error, { lastAnswers }: Exchanges): Error =>
+  new Inexcusable(`it threw “${quote(cause.message)}” when ${lastAnswers.at(-1)}`, { cause });
+
 /** Returns whether an assertion failed because of a definite response status, such as 404. */
 const isAboutAnswer = (error: unknown, { statuses }: Exchanges): error is AssertionError =>
   isFailedAssertion(error) && statuses.has(error.actual as number) && !isRoutine(error.actual as number);
@@ -329,7 +351,8 @@ export async function resultOfAction(
   } catch (thrown) {
     const error = unwrapped(thrown);
     if (isNotApplied(error) || isViolation(error)) throw error;
-    const { failure, refusal, lastStatus, lastAnswers } = exchanges;
+    const { failure, refusal, lastStatus, lastAnswers, damage } = exchanges;
+    if (damage !== undefined && !isFailedAssertion(error)) throw damage;
     if (isAboutAnswer(error, exchanges) && failure !== undefined && exchanges.failedWrite === undefined)
       throw new Inexcusable(`after a failed read, an assertion failed: ${describeAssertion(error)}`);
     // The action lacked some data, or its request conflicted with another one, so its own error proves nothing.
@@ -345,6 +368,7 @@ export async function resultOfAction(
     }
     // An action that ignores the status is likely to stumble over the body of a refusal.
     if (refusal !== undefined) throw refused(refusal);
+    if (rejectsData(error, exchanges)) throw ownError(error, exchanges);
     throw isGarbage(error, exchanges) ? unparsable(error, exchanges) : error;
   }
   if (exchanges.damage !== undefined) throw exchanges.damage;
@@ -416,10 +440,8 @@ export async function evaluation(
     // A fault may cut off a body, but it does not excuse a check that parses a page such as "not found" as its data.
     else if (error instanceof SyntaxError && isRefusal(exchanges.lastStatus ?? 0))
       throw new Inexcusable(`it ignored the status when ${exchanges.lastAnswers.at(-1)}`, { cause: error });
-    else if (hasSeenWrongData(error, exchanges))
-      throw new Inexcusable(`it threw “${quote(error.message)}” when ${exchanges.lastAnswers.at(-1)}`, {
-        cause: error,
-      });
+    else if (hasSeenWrongData(error, exchanges) || rejectsData(error, exchanges))
+      throw ownError(error, exchanges);
     else throw isGarbage(error, exchanges) ? unparsable(error, exchanges) : error;
   }
   // A request failed, even if the user's check caught the error. The check did not receive the data that it requested, so

@@ -1,7 +1,7 @@
 import type { Key, Operations } from 'knossos-js';
 import { AFTERMATH_NS } from 'knossos-js/authoring';
 import type { Invocation, Observation, OperationGenerator, Property, Turn } from '../../workload.ts';
-import { EarlyRefusals, isRejection, PATIENCE_NS, RecoveryProbes, RETRY_NS, STREAK } from '../recovery.ts';
+import { EarlyRefusals, isRejection, patienceNs, RecoveryProbes, RETRY_NS, STREAK } from '../recovery.ts';
 import { OldKeys, type OldCall } from './old-keys.ts';
 
 type Next = Invocation<Operations> | 'wait' | 'done';
@@ -163,8 +163,6 @@ export class Traffic implements OperationGenerator<Operations> {
  * for so long.
  */
 const ERRING_NS = AFTERMATH_NS + 3e9;
-/** A refused evaluation is repeated for this much longer, in nanoseconds, because many rate limits apply per minute. */
-const QUOTA_NS = 45e9;
 /** The time between two evaluations of `always` invariants while the final phase waits, in nanoseconds. */
 const SAMPLE_NS = 1e9 / 15;
 
@@ -320,7 +318,7 @@ class FinalChecks implements OperationGenerator<Operations> {
     if (queue === undefined) return;
     const now = this.#now;
     if (type === 'ok') queue.progressAt = now;
-    else if (now - queue.progressAt < PATIENCE_NS + (isRefused ? QUOTA_NS : 0))
+    else if (now - queue.progressAt < patienceNs(isRefused))
       queue.tasks.push({ key, notBefore: now + RETRY_NS });
     else queue.head = queue.tasks.length;
   }

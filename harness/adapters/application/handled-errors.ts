@@ -1,7 +1,10 @@
 import type { Exchanges, StatusError } from './exchanges.ts';
 
-/** The number of an action's first calls that show which refusals are a part of its normal course. */
-const FIRST_CALLS = 5;
+/**
+ * The number of a function's first calls that show which refusals are a part of its normal course. An invariant sends
+ * few requests before the first fault.
+ */
+const FIRST_CALLS = { action: 5, invariant: 1 };
 /** A refusal that the first calls did not get is an error once this many calls in a row have got one. */
 const CALLS_IN_ROW = 10;
 
@@ -11,26 +14,32 @@ const CALLS_IN_ROW = 10;
  */
 export class HandledErrors {
   readonly #thrown = new Set<string>();
-  readonly #actions = new Map<string, { calls: number; readonly usual: Set<number> }>();
-  /** For each action and replica, the number of calls in a row that have got an unusual refusal. */
+  readonly #functions = new Map<string, { calls: number; readonly usual: Set<number> }>();
+  /** For each function and replica, the number of calls in a row that have got an unusual refusal. */
   readonly #inRow = new Map<string, number>();
 
   /**
-   * Notes a successful call of an action, and returns the error that it has hidden, if any. An action may expect a status
-   * such as 404, so a refusal counts only if the action did not get it at first, and now gets it all the time.
+   * Notes a successful call of a function, and returns the error that it has hidden, if any. A function may expect a
+   * status such as 404, so a refusal counts only if the function did not get it at first, and now gets it all the time.
+   * An invariant may meet many missing keys in a row, so only the refusals that deny it access count.
    */
-  ofAction(
-    action: string,
+  note(
+    kind: keyof typeof FIRST_CALLS,
+    name: string,
     via: string | undefined,
-    { serverError, refusals }: Exchanges,
+    exchanges: Exchanges,
   ): StatusError | undefined {
-    const seen = this.#actions.get(action) ?? { calls: 0, usual: new Set() };
-    this.#actions.set(action, seen);
-    if (++seen.calls <= FIRST_CALLS) for (const { status } of refusals) seen.usual.add(status);
+    if (exchanges.statuses.size === 0) return undefined;
+    const refusals = exchanges.refusals.filter(
+      ({ status }) => kind === 'action' || status === 401 || status === 403,
+    );
+    const seen = this.#functions.get(name) ?? { calls: 0, usual: new Set() };
+    this.#functions.set(name, seen);
+    if (++seen.calls <= FIRST_CALLS[kind]) for (const { status } of refusals) seen.usual.add(status);
     const unusual = refusals.find(({ status }) => !seen.usual.has(status));
-    const inRow = unusual ? (this.#inRow.get(`${action} ${via}`) ?? 0) + 1 : 0;
-    this.#inRow.set(`${action} ${via}`, inRow);
-    return serverError ?? (inRow >= CALLS_IN_ROW ? unusual : undefined);
+    const inRow = unusual ? (this.#inRow.get(`${name} ${via}`) ?? 0) + 1 : 0;
+    this.#inRow.set(`${name} ${via}`, inRow);
+    return exchanges.serverError ?? (inRow >= CALLS_IN_ROW ? unusual : undefined);
   }
 
   /**

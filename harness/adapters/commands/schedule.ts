@@ -2,7 +2,7 @@
 import type { Operations } from 'knossos-js';
 import type { Random } from '../../random.ts';
 import type { Invocation, Observation, OperationGenerator, Turn } from '../../workload.ts';
-import { EarlyRefusals, PATIENCE_NS, RecoveryProbes, RETRY_NS } from '../recovery.ts';
+import { EarlyRefusals, patienceNs, RecoveryProbes, RETRY_NS } from '../recovery.ts';
 
 export const ROLES = [
   'first',
@@ -115,8 +115,6 @@ export class Drivers implements OperationGenerator<Operations> {
 export interface FinalCheck {
   /** The node that the check must use. */
   readonly via?: string | undefined;
-  /** True if the check is not repeated if it fails. */
-  readonly isLast?: true | undefined;
 }
 
 /**
@@ -138,7 +136,8 @@ export function finalCommands(
   let [now, dueAt] = [0, 0];
   /** The time at which the current check first ran. */
   let began: number | undefined;
-  let isLast = false;
+  /** The time for which it had been repeated when its latest execution began. */
+  let repeatedNs = 0;
   const { earlyRefusals } = drivers;
   return new RecoveryProbes(
     { steps, newKey: () => drivers.nextKey(), earlyRefusals, concurrency: 1 },
@@ -149,12 +148,12 @@ export function finalCommands(
         if (left[0] === undefined) return 'done';
         const { f, via } = left[0];
         dueAt = Infinity;
-        isLast = time - (began ??= time) >= PATIENCE_NS;
-        return { f, value: isLast || via ? { via, isLast: isLast || undefined } : undefined } as Next;
+        repeatedNs = time - (began ??= time);
+        return { f, value: via ? { via } : undefined } as Next;
       },
-      observe({ type, f }) {
+      observe({ type, f, isRefused }) {
         if (type === 'invoke') return;
-        const isRepeated = !isLast && mayPassLater(f as string);
+        const isRepeated = repeatedNs < patienceNs(isRefused) && mayPassLater(f as string);
         dueAt = isRepeated ? now + RETRY_NS : 0;
         if (isRepeated) return;
         left.shift();

@@ -173,7 +173,7 @@ class Executions implements AsyncDisposable {
     if (roleOf(name) === 'finally' && this.#killed !== undefined)
       throw new ExpectedError(`was not run, because ${this.#killed} did not exit on its own`);
     const probe = isDriver(name) ? (value as Probe | undefined) : undefined;
-    const { via, isLast } = (value ?? {}) as Partial<FinalCheck>;
+    const { via } = (value ?? {}) as Partial<FinalCheck>;
     const node = via ?? own;
     const { kind, what, brief, lastLines, isDoubtful, ending } = await this.#execute(
       name,
@@ -191,9 +191,6 @@ class Executions implements AsyncDisposable {
         if (this.#usualLines.size < MAX_USUAL_LINES) this.#usualLines.add(withoutNumbers(line));
       return probe && { replicas: [...nodes].toSorted() };
     }
-    // If an `eventually_` command cannot reach a service until the end, that counts as a failed check, because the
-    // purpose of these commands is to verify that the system is available again after the faults.
-    const staysAway = kind === 'unreachable' && roleOf(name) === 'eventually' && isLast;
     const place = via === undefined ? '' : `at ${via}, `;
     if (kind === 'failed' && this.#haveRun.has(name))
       return {
@@ -206,7 +203,7 @@ class Executions implements AsyncDisposable {
       !this.isFinalPhase &&
       mayHaveBeenRefused(ending) &&
       (lastLines.length > 0 || this.#printErrors.size > 0);
-    if (!isDriver(name) && (kind === 'failed' || staysAway))
+    if (!isDriver(name) && kind === 'failed')
       return {
         violated: `${place}it ${what}`,
         lastLines,

@@ -122,6 +122,7 @@ function api() {
     if (behavior === 'reads-stay-flaky' && isBack() && ++requests % 3 === 0)
       return [500, 'a stale connection'];
     if (behavior === 'reads-hang' && isBack() && ++requests % 10 === 0) await new Promise(() => {});
+    if (behavior === 'reads-stay-forbidden' && isBack()) return [403, 'not allowed'];
     if (behavior === 'drops-orders' && ++requests % 5 === 0) return [404, 'no such order'];
     if (behavior === 'limits-first-read' && ++requests === 1) return [429, 'slow down'];
     if (behavior === 'garbles' && isBack(1000)) return [200];

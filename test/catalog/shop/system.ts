@@ -259,6 +259,16 @@ export default defineSystem({
       invariants: { found: { always: ({ key }) => key !== '' } },
     }),
     application({
+      name: 'lenient',
+      actions: { order },
+      invariants: {
+        'no confirmed order is gone': {
+          forEachKey: true,
+          always: async (context) => (await find(context)).status !== 404 || !context.acknowledged,
+        },
+      },
+    }),
+    application({
       name: 'retries',
       actions: { order: (context) => retrying(() => order(context)) },
       invariants: {

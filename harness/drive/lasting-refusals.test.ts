@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { RefusedWrites, type EndedWrite } from './refused-writes.ts';
+import { LastingRefusals, type EndedOperation } from './lasting-refusals.ts';
 
 const HEALED_AT = 100;
 const INPUTS = [
@@ -15,11 +15,12 @@ const INPUTS = [
 ];
 
 /** Returns the problem of a system that accepts all writes before a fault, and refuses some afterward. */
-function problemIf(isRefused: (write: EndedWrite) => boolean): string | undefined {
-  const writes = new RefusedWrites();
+function problemIf(isRefused: (write: EndedOperation) => boolean, isRead = false): string | undefined {
+  const writes = new LastingRefusals();
   for (let at = 0; at < 400; at++) {
     const write = {
       f: 'put',
+      isRead,
       invokedAt: at,
       process: at % 6,
       node: `n${at % 2}`,
@@ -36,20 +37,25 @@ function problemIf(isRefused: (write: EndedWrite) => boolean): string | undefine
   return writes.problem(200)?.what;
 }
 
-test.for<[string, (write: EndedWrite) => boolean]>([
+test.for<[string, (write: EndedOperation) => boolean]>([
   ['writes to 3', ({ key }) => key === 3],
   ['writes of client 4', ({ process }) => process === 4],
   ['calls of put that write several keys', ({ value }) => value === INPUTS[1]],
   ['calls of put with id and delay', ({ value }) => value === INPUTS[3]],
+  ['writes at n1', ({ node, invokedAt }) => node === 'n1' && invokedAt % 11 > 0],
   ['of the last 50 writes', ({ invokedAt }) => invokedAt % 11 > 0],
 ])('lasting refusals are noticed: %s', ([what, isRefused]) => {
   expect(problemIf(isRefused)).toContain(what);
 });
 
-test.for<[string, (write: EndedWrite) => boolean]>([
+test.for<[string, (write: EndedOperation) => boolean]>([
   ['a node has lost its role', ({ node }) => node === 'n1'],
   ['a lock expires in the end', ({ key, invokedAt }) => key === 3 && invokedAt < 350],
   ['conflicts have become more common', ({ invokedAt }) => invokedAt % 11 > 5],
 ])('there is no problem if %s', ([, isRefused]) => {
   expect(problemIf(isRefused)).toBeUndefined();
+});
+
+test('reads must recover too', () => {
+  expect(problemIf(({ invokedAt }) => invokedAt % 11 > 0, true)).toContain('of the last 50 reads');
 });
