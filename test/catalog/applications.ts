@@ -175,7 +175,8 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
   {
     behavior: 'old-orders-lock',
     workload: 'journey',
-    about: 'Paying for an old order gets 423 for good.',
+    about: 'Paying for an old order gets 423 for good at one of two API servers.',
+    faults: { nemesis: 'none', time: '8s' },
     verdict: 'undecided',
     says: /pay no longer worked for k\d+ .* returned 423/,
   },
@@ -203,6 +204,14 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     restarts: true,
     verdict: 'undecided',
     says: /returned 403/,
+  },
+  {
+    behavior: 'updates-stay-down',
+    workload: 'payments',
+    about: 'After a restart, the second order on a shared key gets 500 for good.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /the statement is gone/,
   },
   {
     behavior: 'rots-in-html',

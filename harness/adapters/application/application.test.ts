@@ -47,6 +47,8 @@ test.for<[string[], () => unknown, string]>([
   [['POST a 503'], returns, 'Error'],
   [['POST a 201'], () => new Response(null, { status: 404 }), 'Error'],
   [['POST a 201'], throws, 'Inexcusable'],
+  [['POST a 201', 'GET a 404'], throws, 'Inexcusable'],
+  [['POST a 201', 'GET a 404', 'GET a 404'], throws, 'Error'],
   [['POST a 202'], throws, 'Error'],
   [['POST a 201', 'GET a 200', 'GET a 200'], throws, 'Error'],
   [['POST a 201', 'GET b 400 checksum mismatch'], returns, 'Error'],
@@ -119,6 +121,8 @@ test('no fault excuses an invariant that throws its own error about the data tha
 });
 
 test('an invariant may expect a lock, but is not violated by one', async () => {
+  await expect(evaluate(() => false, 'POST search 409')).rejects.toHaveProperty('name', 'NotApplied');
+  expect(await evaluate(fails, 'POST orders 409')).toHaveProperty('violated');
   expect(await evaluate(() => true, 'POST search 423')).toBe(true);
   await expect(evaluate(() => false, 'POST search 423')).rejects.toHaveProperty('name', 'NotApplied');
 });

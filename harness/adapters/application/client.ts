@@ -74,26 +74,27 @@ export async function startApplication(
   const perform = async (action: string, place: Place, call: Call): Promise<unknown> => {
     const { key, signal } = call;
     const probe = call.value as Probe | undefined;
+    const replicas = replicasOf.get(action) as Replicas;
+    const via = probe?.oldKey === undefined || probe.isRetry ? probe?.via : replicas.forOldKey(key);
     const earlier = resultsOf(log.viewFromNow(key)());
     const requests: TimedRequest[] = [];
     const end = log.begin(action, key, requests);
     const isIdempotent = definition.idempotent?.includes(action) === true;
     const stream = isIdempotent ? `${action} ${key}` : `${action} ${key} ${log.size}`;
     // The two copies of an idempotent call share their random numbers, but each chooses its own replicas.
-    const routes = new Routes(random.fork(`routes ${log.size}`), probe?.via);
+    const routes = new Routes(random.fork(`routes ${log.size}`), via);
     const exchanges = new Exchanges();
     exchanges.onRequest = (request) => requests.push({ ...request, at: time.now() / 1e9 });
     const prerequisites = prerequisitesOf(action, definition.after);
     const context: ActionContext = {
       ...servicesFor(services, { random: random.fork(stream), signal }, routes, exchanges),
       key: String(key),
-      session: place.sessionAt(probe?.via),
+      session: place.sessionAt(via),
       earlier,
       get node() {
         return routes.choose(place.all, place.own);
       },
     };
-    const replicas = replicasOf.get(action) as Replicas;
     try {
       const isNormal = (status: number): boolean =>
         (isRoutine(status) ||
@@ -105,7 +106,7 @@ export async function startApplication(
       const missing = prerequisites.find((name) => !Object.hasOwn(earlier, name));
       if (missing !== undefined) throw new NotApplied(`${missing} has not succeeded on this key`);
       const result = await resultOfAction(() => definition.actions[action]?.(context), exchanges, isNormal);
-      const hidden = handled.note('action', action, probe?.via, exchanges);
+      const hidden = handled.note('action', action, via, exchanges);
       if (probe && probe.oldKey === undefined) handled.rethrow([action, probe], hidden);
       end('ok', result);
       if (probe) return { replicas: replicas.working, result };
@@ -236,10 +237,18 @@ const UNLIKELY = 1e-5;
 /** Counts how often each replica has accepted and refused one action. */
 class Replicas {
   readonly #counts = new Map<string, { accepted: number; refused: number }>();
+  readonly #oldKeys: Key[] = [];
 
   /** The replicas through which the action has succeeded. */
   get working(): readonly string[] {
     return [...this.#counts].flatMap(([name, { accepted }]) => (accepted > 0 ? name : [])).toSorted();
+  }
+
+  /** Assigns the old keys to the working replicas in turn, because a key may be stuck at only one of them. */
+  forOldKey(key: Key): string | undefined {
+    if (!this.#oldKeys.includes(key)) this.#oldKeys.push(key);
+    const { working } = this;
+    return working[this.#oldKeys.indexOf(key) % working.length];
   }
 
   count(names: Iterable<string>, outcome: 'accepted' | 'refused'): void {
@@ -277,11 +286,12 @@ const isGarbage = (error: unknown, { lastStatus, mayBeCutOff, failure }: Exchang
   error instanceof SyntaxError && lastStatus !== undefined && !mayBeCutOff && failure === undefined;
 
 /**
- * Returns whether an invariant whose requests were all answered has thrown an error of its own about missing or wrong
+ * Returns whether a function whose requests were all answered has thrown an error of its own about missing or wrong
  * data. Only an assertion is a violation, but no fault excuses such an error.
  */
-const hasSeenWrongData = (error: unknown, { lastStatus }: Exchanges): error is Error =>
+const hasSeenWrongData = (error: unknown, { lastStatus, failure }: Exchanges): error is Error =>
   error instanceof Error &&
+  failure === undefined &&
   lastStatus !== undefined &&
   (lastStatus === 404 || lastStatus === 410 || isFailedAssertion(error.cause)) &&
   !isNotApplied(error) &&
@@ -368,7 +378,9 @@ export async function resultOfAction(
     }
     // An action that ignores the status is likely to stumble over the body of a refusal.
     if (refusal !== undefined) throw refused(refusal);
-    if (rejectsData(error, exchanges)) throw ownError(error, exchanges);
+    const mayBeOutage = exchanges.mayBeCutOff || exchanges.hasPolled;
+    if ((!mayBeOutage && hasSeenWrongData(error, exchanges)) || rejectsData(error, exchanges))
+      throw ownError(error, exchanges);
     throw isGarbage(error, exchanges) ? unparsable(error, exchanges) : error;
   }
   if (exchanges.damage !== undefined) throw exchanges.damage;
@@ -425,6 +437,7 @@ export async function evaluation(
   context: InvariantContext,
 ): Promise<Evaluation> {
   let problem: string;
+  let isAboutData = false;
   try {
     const answer: unknown = await exchanges.during(() => check(context));
     // A check that has forgotten an `await` must not count as successful before it has seen its data.
@@ -435,6 +448,7 @@ export async function evaluation(
   } catch (thrown) {
     const error = unwrapped(thrown);
     if (isViolation(error)) throw error;
+    isAboutData = isFailedAssertion(error) && comparesData(error, 409);
     if (isFailedAssertion(error)) problem = describeAssertion(error);
     else if (exchanges.failure !== undefined) problem = '';
     // A fault may cut off a body, but it does not excuse a check that parses a page such as "not found" as its data.
@@ -451,8 +465,9 @@ export async function evaluation(
   if (failure instanceof StatusError && isRoutine(failure.status)) throw new NotApplied(failure.message);
   if (failure !== undefined) throw failure as Error;
   if (problem === '') return true;
-  // A lock is temporary, so 423 is inconclusive even if the request was a search that is sent as a `POST`.
-  if (exchanges.lastStatus === 423) throw new NotApplied(exchanges.lastAnswers.at(-1) as string);
+  // Locks and conflicts are temporary, so they are inconclusive even for a search that is sent as a `POST`.
+  if (exchanges.lastStatus === 423 || (exchanges.lastStatus === 409 && !isAboutData))
+    throw new NotApplied(exchanges.lastAnswers.at(-1) as string);
   const violated = [problem, ...exchanges.lastAnswers].join('; ');
   if (exchanges.hasRetried) throw afterRetry(violated);
   return { violated };

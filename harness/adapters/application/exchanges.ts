@@ -68,7 +68,7 @@ export class Exchanges {
   readonly pendingWrites = new Set<object>();
   /** True if a request failed or was told to try again later, and was answered when the function repeated it. */
   hasRetried = false;
-  /** True if the function has repeated a successful read, as it does when it waits for something. */
+  /** True if the function has repeated a read that was answered, as it does when it waits for something. */
   hasPolled = false;
   /** True if the body of a response may have been cut off without an error. */
   mayBeCutOff = false;
@@ -115,7 +115,7 @@ export class Exchanges {
     }
     if (isRead(request) && status >= 400 && soundsLikeDamage(answer))
       this.damage ??= new StatusError(answer, status);
-    this.hasPolled ||= isRead(request) && this.#accepted.has(id);
+    this.hasPolled ||= isRead(request) && (this.#accepted.has(id) || this.#refusals.has(id));
     if (!isRefusal(status)) this.#accepted.add(id);
     else if (!ROUTINE_STATUSES.includes(status)) this.#refusals.set(id, new StatusError(answer, status));
     if (isRead(request) && this.#hasWritten) return;

@@ -123,6 +123,16 @@ export class Traffic implements OperationGenerator<Operations> {
     return [...this.#followedLast, ...retries];
   }
 
+  /** If calls share their keys, returns two calls of each action on a new key. The recovery makes only the first call. */
+  pairsOfCalls(): readonly OldCall[] {
+    if (this.#callsPerKey === 1) return [];
+    return [...this.steps].flatMap(([action, { length }]) => {
+      if (length > 1) return [];
+      const call: OldCall = { action, key: this.newKey(), isRetry: true };
+      return { ...call, ifAccepted: [call] };
+    });
+  }
+
   observe(event: Observation<Operations>): void {
     const { type, process, f, key } = event;
     if (key === undefined || !this.#actions.includes(f as string)) return;
@@ -188,7 +198,8 @@ export const finalOperations = (
       rejected: traffic.rejected,
     },
     () => {
-      const { keys, oldCalls } = traffic;
+      const keys = [...traffic.keys];
+      const oldCalls = [...traffic.oldCalls, ...traffic.pairsOfCalls()];
       const oldKeys = oldCalls.flatMap(({ key, ifAccepted = [] }) => [
         key,
         ...ifAccepted.map((one) => one.key),

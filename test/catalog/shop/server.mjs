@@ -90,6 +90,8 @@ function api() {
     if (behavior === 'rots' && writes % 4 === 0) return [500, 'the index is corrupt'];
     if (behavior === 'rots-in-html' && isBack(1000))
       return [500, `<style>${'p { margin: 0 }'.repeat(200)}</style><p>the index is corrupt</p>`];
+    if (behavior === 'updates-stay-down' && isBack() && (await ask('get', key))[0] === 200)
+      return [500, 'the statement is gone'];
     if (behavior === 'no-route') return [404, 'no such route'];
     if (behavior === 'loses-sessions' && writes % 5 === 0) return [401, 'who are you?'];
     if (behavior === 'keys-in-memory')
@@ -158,7 +160,7 @@ function api() {
       behavior.startsWith('old-orders-') &&
       (await ask('get', key))[1].newer > 25
     )
-      return OLD_ORDERS[behavior];
+      return behavior === 'old-orders-lock' && name === 'api1' ? [200, 'paid'] : OLD_ORDERS[behavior];
     if (resource === 'payments' && behavior === 'recharges-old' && (await ask('get', key))[1].newer > 25)
       return await ask('charge', key);
     if (resource === 'receipts')
