@@ -9,6 +9,7 @@ const RUNNER = [
   'scripts/test.ts',
   'scripts/outcome.ts',
   'vitest.config.ts',
+  'harness/support/source-imports.ts',
   'test/longest-first.ts',
   'test/property-seed.ts',
 ];
