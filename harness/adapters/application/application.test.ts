@@ -3,7 +3,8 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { application, type Application, type Check, type InvariantContext } from './application.ts';
 import { ROUTINE_STATUSES } from '../../support/error-kinds.ts';
-import { CallLog, evaluation, resultOfAction } from './client.ts';
+import { CallLog } from './client.ts';
+import { evaluation, resultOfAction } from './outcomes.ts';
 import { Exchanges } from './exchanges.ts';
 
 /** Returns the exchanges of a call that has received responses such as `POST orders 201`. The status 0 is no response. */

@@ -1,24 +1,16 @@
-import { inspect, stripVTControlCharacters } from 'node:util';
 import type { Key } from 'knossos-js';
 import type { Call, RunningSystem, StartedWorkload } from '../../client.ts';
-import {
-  EnvironmentError,
-  ExpectedError,
-  Inexcusable,
-  NotApplied,
-  RoutineError,
-  Violation,
-} from '../../errors.ts';
+import { EnvironmentError, NotApplied } from '../../errors.ts';
 import { seeded } from '../../random.ts';
-import { ROUTINE_STATUSES, soundsLikeDamage } from '../../support/error-kinds.ts';
-import { isMistake, isViolation } from '../../support/inspect-error.ts';
+import { soundsLikeDamage } from '../../support/error-kinds.ts';
 import { deadline } from '../../time.ts';
 import type { Evaluation, Probe } from '../../workload.ts';
-import type { ActionCall, ActionContext, Application, InvariantContext, SentRequest } from './types.ts';
+import type { ActionCall, ActionContext, Application, SentRequest } from './types.ts';
 import { prerequisitesOf, type NamedInvariant } from './definition.ts';
-import { Exchanges, isRefusal, StatusError } from './exchanges.ts';
+import { Exchanges, type StatusError } from './exchanges.ts';
 import { EVERY_REPLICA } from './generators.ts';
 import { HandledErrors } from './handled-errors.ts';
+import { evaluation, isNotApplied, isRoutine, Refused, resultOfAction } from './outcomes.ts';
 import { quote, Routes, servicesFor } from './services.ts';
 
 const SETUP_MS = 120_000;
@@ -272,137 +264,6 @@ class Replicas {
   }
 }
 
-/** The error of an action that has had no effect, because a service responded with a status such as 404 or 409. */
-class Refused extends NotApplied {}
-
-/** Errors are recognized by their names, because a user's file may import another copy of this package. */
-const isNotApplied = (error: unknown): error is Error =>
-  error instanceof Error && error.name === 'NotApplied';
-
-const isRoutine = (status: number): boolean => ROUTINE_STATUSES.includes(status);
-
-/** Returns whether a function could not parse a response that it had received in full. No fault excuses that. */
-const isGarbage = (error: unknown, { lastStatus, mayBeCutOff, failure }: Exchanges): boolean =>
-  error instanceof SyntaxError && lastStatus !== undefined && !mayBeCutOff && failure === undefined;
-
-/**
- * Returns whether a function whose requests were all answered has thrown an error of its own about missing or wrong
- * data. Only an assertion is a violation, but no fault excuses such an error.
- */
-const hasSeenWrongData = (error: unknown, { lastStatus, failure }: Exchanges): error is Error =>
-  error instanceof Error &&
-  failure === undefined &&
-  lastStatus !== undefined &&
-  (lastStatus === 404 || lastStatus === 410 || isFailedAssertion(error.cause)) &&
-  !isNotApplied(error) &&
-  !isMistake(error);
-
-/** Matches the words with which a successful response, as in GraphQL, or a function says that something is not done. */
-const NOT_DONE =
-  /\berr(or)?s?\b|fail|unavailable|refused|time(d |-)?out|pending|retry|later|\byet\b|ready|"(ok|success)": ?false/i;
-
-/**
- * Returns whether a function has thrown a plain error although all of its requests succeeded, and neither the error
- * nor the responses speak of an outage. The function has then found something wrong with the data.
- */
-const rejectsData = (error: unknown, exchanges: Exchanges): error is Error =>
-  error instanceof Error &&
-  error.cause === undefined &&
-  !('code' in error) &&
-  error.name === 'Error' &&
-  exchanges.statuses.size > 0 &&
-  exchanges.statuses.values().every((status) => status === 200 || status === 201) &&
-  !(exchanges.failure || exchanges.mayBeCutOff || exchanges.hasPolled) &&
-  ![error.message, ...exchanges.lastAnswers].some((text) => NOT_DONE.test(text));
-
-const ownError = (cause: Error, { lastAnswers }: Exchanges): Error =>
-  new Inexcusable(`it threw “${quote(cause.message)}” when ${lastAnswers.at(-1)}`, { cause });
-
-/** Returns whether an assertion failed because of a definite response status, such as 404. */
-const isAboutAnswer = (error: unknown, { statuses }: Exchanges): error is AssertionError =>
-  isFailedAssertion(error) && statuses.has(error.actual as number) && !isRoutine(error.actual as number);
-
-/**
- * Returns whether an assertion compared two values of the same kind, other than a response's status. The action then
- * probably expected the refusal, and found wrong data in its body.
- */
-const comparesData = ({ actual, expected }: AssertionError, status: number): boolean =>
-  typeof actual === typeof expected &&
-  !['boolean', 'undefined'].includes(typeof actual) &&
-  !shown(actual).includes(String(status));
-
-const unparsable = (cause: unknown, { lastAnswers }: Exchanges): Error =>
-  new Inexcusable(`it could not parse the response when ${lastAnswers.at(-1)}`, { cause });
-
-/**
- * Returns the error for a check that failed after it had repeated a request. The check may have relied on the failed
- * attempt, so this is no violation. But it has received all of its data, so no fault excuses it either.
- */
-const afterRetry = (seen: string): Error => new Inexcusable(`after a repeated request, ${seen}`);
-
-/**
- * Calls an action, and resolves with its result in a form that the history can store. Rejects unless the system has
- * acknowledged the call. The error is a `NotApplied` if the call has certainly had no effect.
- *
- * @param isNormal returns whether a refusal with this status is a normal event for a healthy system
- */
-export async function resultOfAction(
-  action: () => unknown,
-  exchanges: Exchanges,
-  isNormal: (status: number) => boolean,
-): Promise<unknown> {
-  const refused = ({ message, status }: StatusError): Error =>
-    exchanges.mayHaveWritten || exchanges.pendingWrites.size > 0 || status >= 500
-      ? new (isRoutine(status) ? RoutineError : ExpectedError)(message)
-      : new Refused(message, { unexpected: !isNormal(status) });
-  let result: unknown;
-  try {
-    result = await exchanges.during(action);
-  } catch (thrown) {
-    const error = unwrapped(thrown);
-    if (isNotApplied(error) || isViolation(error)) throw error;
-    const { failure, refusal, lastStatus, lastAnswers, damage } = exchanges;
-    if (damage !== undefined && !isFailedAssertion(error)) throw damage;
-    if (isAboutAnswer(error, exchanges) && failure !== undefined && exchanges.failedWrite === undefined)
-      throw new Inexcusable(`after a failed read, an assertion failed: ${describeAssertion(error)}`);
-    // The action lacked some data, or its request conflicted with another one, so its own error proves nothing.
-    if (failure !== undefined && (isFailedAssertion(error) || isMistake(error)))
-      throw failure instanceof StatusError ? refused(failure) : (failure as Error);
-    if (isFailedAssertion(error)) {
-      const seen = [`an assertion failed: ${describeAssertion(error)}`, ...lastAnswers].join('; ');
-      if (lastStatus !== undefined && isRoutine(lastStatus))
-        throw comparesData(error, lastStatus)
-          ? new Inexcusable(`after a refusal, ${seen}`)
-          : refused(new StatusError(lastAnswers.at(-1) as string, lastStatus));
-      throw exchanges.hasRetried ? afterRetry(seen) : new Violation(seen);
-    }
-    // An action that ignores the status is likely to stumble over the body of a refusal.
-    if (refusal !== undefined) throw refused(refusal);
-    const mayBeOutage = exchanges.mayBeCutOff || exchanges.hasPolled;
-    if ((!mayBeOutage && hasSeenWrongData(error, exchanges)) || rejectsData(error, exchanges))
-      throw ownError(error, exchanges);
-    throw isGarbage(error, exchanges) ? unparsable(error, exchanges) : error;
-  }
-  if (exchanges.damage !== undefined) throw exchanges.damage;
-  if (exchanges.refusal !== undefined) throw refused(exchanges.refusal);
-  // An action may ignore a failed read, but it has not succeeded if none of its requests was answered.
-  const failed = exchanges.statuses.size === 0 ? exchanges.failure : exchanges.failedWrite;
-  if (failed !== undefined) throw failed instanceof StatusError ? refused(failed) : (failed as Error);
-  if (!(result instanceof Response)) return result;
-  const { status } = result;
-  if (isRefusal(status))
-    throw refused(
-      new StatusError(exchanges.lastAnswers.at(-1) ?? `the response has the status ${status}`, status),
-    );
-  // A `Response` object cannot be written as JSON.
-  const text = result.bodyUsed ? '' : await result.text();
-  try {
-    return { status, body: JSON.parse(text) as unknown };
-  } catch {
-    return { status, body: text };
-  }
-}
-
 export async function setUp(
   { setup }: Application,
   { services, seed, time, signal }: RunningSystem,
@@ -426,99 +287,6 @@ export async function setUp(
     );
   }
 }
-
-/**
- * Evaluates an invariant once. Rejects if the invariant could not be evaluated, for example because a service was
- * unreachable.
- */
-export async function evaluation(
-  { check }: Pick<NamedInvariant, 'check'>,
-  exchanges: Exchanges,
-  context: InvariantContext,
-): Promise<Evaluation> {
-  let problem: string;
-  let isAboutData = false;
-  try {
-    const answer: unknown = await exchanges.during(() => check(context));
-    // A check that has forgotten an `await` must not count as successful before it has seen its data.
-    await exchanges.untilAllEnded();
-    if (answer !== undefined && typeof answer !== 'boolean')
-      throw new TypeError(`it returned ${shown(answer)}, but it should return true or false, or use assert`);
-    problem = answer === false ? 'the check returned false' : '';
-  } catch (thrown) {
-    const error = unwrapped(thrown);
-    if (isViolation(error)) throw error;
-    isAboutData = isFailedAssertion(error) && comparesData(error, 409);
-    if (isFailedAssertion(error)) problem = describeAssertion(error);
-    else if (exchanges.failure !== undefined) problem = '';
-    // A fault may cut off a body, but it does not excuse a check that parses a page such as "not found" as its data.
-    else if (error instanceof SyntaxError && isRefusal(exchanges.lastStatus ?? 0))
-      throw new Inexcusable(`it ignored the status when ${exchanges.lastAnswers.at(-1)}`, { cause: error });
-    else if (hasSeenWrongData(error, exchanges) || rejectsData(error, exchanges))
-      throw ownError(error, exchanges);
-    else throw isGarbage(error, exchanges) ? unparsable(error, exchanges) : error;
-  }
-  // A request failed, even if the user's check caught the error. The check did not receive the data that it requested, so
-  // its conclusion cannot be trusted.
-  const { failure, damage } = exchanges;
-  if (damage !== undefined) throw damage;
-  if (failure instanceof StatusError && isRoutine(failure.status)) throw new NotApplied(failure.message);
-  if (failure !== undefined) throw failure as Error;
-  if (problem === '') return true;
-  // Locks and conflicts are temporary, so they are inconclusive even for a search that is sent as a `POST`.
-  if (exchanges.lastStatus === 423 || (exchanges.lastStatus === 409 && !isAboutData))
-    throw new NotApplied(exchanges.lastAnswers.at(-1) as string);
-  const violated = [problem, ...exchanges.lastAnswers].join('; ');
-  if (exchanges.hasRetried) throw afterRetry(violated);
-  return { violated };
-}
-
-interface AssertionError extends Error {
-  readonly actual?: unknown;
-  readonly expected?: unknown;
-  readonly operator?: string;
-  /** True if Node generated the message, and false if the caller of `assert` supplied it. */
-  readonly generatedMessage?: boolean;
-}
-
-/**
- * Returns whether an error comes from an assertion that really failed. `assert.doesNotReject` and `assert.ifError` wrap
- * any error in an `AssertionError`, even a failure to reach a service, so wrapped errors do not count. The errors of
- * Node, Chai and Vitest have the same name, and those of Jest and Playwright have the field `matcherResult`.
- */
-const isFailedAssertion = (error: unknown): error is AssertionError =>
-  error instanceof Error &&
-  (error.name === 'AssertionError' ||
-    'matcherResult' in error ||
-    error.constructor.name === 'JestAssertionError') &&
-  !((error as AssertionError).actual instanceof Error);
-
-/** If every attempt of `Promise.any` has failed an assertion, returns the first of these errors. */
-const unwrapped = (error: unknown): unknown =>
-  error instanceof AggregateError && error.errors.every(isFailedAssertion)
-    ? (error.errors[0] ?? error)
-    : error;
-
-/**
- * Describes a failed assertion in one line that includes the offending value. Node's own messages are multi-line diffs.
- */
-function describeAssertion({
-  message,
-  actual,
-  expected,
-  operator = '',
-  generatedMessage,
-}: AssertionError): string {
-  if (!/^(deep)?(strict)?equal$|^==$/i.test(operator) || (actual === false && expected === true))
-    return quote(stripVTControlCharacters(message)).replace(
-      /^The expression evaluated to a falsy value: (.*)/,
-      '$1 failed',
-    );
-  const values = `expected ${shown(expected)}, but got ${shown(actual)}`;
-  return generatedMessage === false ? `${quote(message.split('\n')[0] ?? '')}: ${values}` : values;
-}
-
-const shown = (value: unknown): string => quote(inspect(value, { depth: 4, breakLength: Infinity }));
 
 /** Copies collections and plain objects deeply. Instances of other classes, such as a driver's ids, are shared. */
 function copyOf(value: unknown, copies = new Map<unknown, unknown>()): unknown {
