@@ -225,7 +225,7 @@ class Producer implements OperationGenerator<JobsOps> {
   finished = 0;
   /** The workers that have run a job, each with whether it has run one that was added in the final phase. */
   readonly workers = new Map<string, boolean>();
-  /** Whether a job of the main phase, and whether a probe, has started again after it had succeeded. */
+  /** Records whether any finished job has run again, separately for the jobs of the main phase and for the probes. */
   readonly repeated = { job: false, probe: false };
   /** The highest number of a probe that has succeeded. */
   lastFinishedProbe = -1;

@@ -42,7 +42,7 @@ class Groups<Group> {
 
   add(group: Group | undefined, last: EndedOperation, healedAt: number): void {
     if (group === undefined) return;
-    if (last.error === undefined) {
+    if (isSuccess(last)) {
       this.#succeededAt.set(group, Math.max(last.invokedAt, this.#succeededAt.get(group) ?? 0));
       this.failing.delete(group);
     } else if (last.invokedAt >= healedAt && (this.#succeededAt.get(group) ?? Infinity) < healedAt) {
@@ -135,7 +135,10 @@ export class LastingRefusals {
     this.#features.add(featureOf(operation), operation, healedAt);
   }
 
-  /** Returns whether more load is needed to see if the refusals stop. What was last tried before `since` is ignored. */
+  /**
+   * Returns whether more load is needed to see if the refusals stop. It ignores the operations that were last tried
+   * before `since`.
+   */
   areInDoubt(since: number): boolean {
     return this.#declinedAt(since).length > 0 || this.#failingAt(since).some(({ failures }) => failures > 1);
   }

@@ -53,7 +53,7 @@ export interface RecoveryCheckRequest extends DriveRequest {
  *   when another node is missing.
  * - Every kind of operation that worked before must work again, at as many nodes as before. Otherwise the run is
  *   undecided.
- * - Operations must succeed about as often as before, and writes must do so for the same keys, clients and features.
+ * - Refusals must not become the rule, whether at a node or for one key, client or feature ({@link LastingRefusals}).
  * - Errors must stop. The load goes on until they do, or until the faults no longer explain them.
  *
  * A failure counts as a violation only if the same run shows that the system can do better. That is the case if the

@@ -123,7 +123,10 @@ export class Traffic implements OperationGenerator<Operations> {
     return [...this.#followedLast, ...retries];
   }
 
-  /** If calls share their keys, returns two calls of each action on a new key. The recovery makes only the first call. */
+  /**
+   * If calls share their keys, returns two calls on one new key for each action that has no prerequisites. These are
+   * needed because the recovery probes never repeat a successful action on the same key.
+   */
   pairsOfCalls(): readonly OldCall[] {
     if (this.#callsPerKey === 1) return [];
     return [...this.steps].flatMap(([action, { length }]) => {
@@ -183,7 +186,7 @@ export const EVERY_REPLICA = 'at every replica';
  * Returns the generator of the final phase. It first retries each action until it works again, and only then evaluates
  * the invariants. This keeps the invariants' time limits from running out while a restarted database is still replaying
  * its log. Old keys are tried last, because a retry could repair what the invariants are meant to find. The
- * invariants are then evaluated once more, although only on those keys.
+ * invariants are then evaluated once more, although those with `forEachKey` only on the old keys.
  */
 export const finalOperations = (
   invariants: readonly Property[],

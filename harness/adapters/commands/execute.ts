@@ -147,8 +147,8 @@ export const isRoutine = ({ lastWords }: Ending): boolean =>
   lastWords.some((words) => lastMessage(words).some((line) => ROUTINE.test(searchedPartOf(line))));
 
 /**
- * Returns whether a check's last words leave open that it was told to try again later. That is the case if they are
- * missing, as with `curl -sf`, or if they contain a number that may be such a status.
+ * Returns whether a failed check may have been told to try again later. That is the case if it printed nothing, as
+ * with `curl -sf`, or if its last message contains a number that may be such a status.
  */
 export const mayHaveBeenRefused = ({ lastWords }: Ending): boolean =>
   lastWords.length === 0 ||

@@ -141,7 +141,7 @@ class Executions implements AsyncDisposable {
   /** The lines that driver commands have printed when they succeeded, without their numbers. */
   readonly #usualLines = new Set<string>();
   /** The commands that have printed an error when they could not reach a service. */
-  readonly #printErrors = new Set<string>();
+  readonly #haveReportedOutage = new Set<string>();
 
   constructor(run: CommandsRun, template: Template, waitMs: number) {
     this.#run = run;
@@ -181,7 +181,7 @@ class Executions implements AsyncDisposable {
       signal,
     );
     this.#latest.set(name, { kind, ending });
-    if (kind === 'unreachable') this.#printErrors.add(name);
+    if (kind === 'unreachable') this.#haveReportedOutage.add(name);
     if ((kind === 'ok' || kind === 'unreachable') && roleOf(name) === 'finally') this.#haveRun.add(name);
     if (kind === 'ok' && !isDriver(name)) return true;
     if (kind === 'ok') {
@@ -202,7 +202,7 @@ class Executions implements AsyncDisposable {
     const mayBeRefusal =
       !this.isFinalPhase &&
       mayHaveBeenRefused(ending) &&
-      (lastLines.length > 0 || this.#printErrors.size > 0);
+      (lastLines.length > 0 || this.#haveReportedOutage.size > 0);
     if (!isDriver(name) && kind === 'failed')
       return {
         violated: `${place}it ${what}`,
@@ -216,7 +216,7 @@ class Executions implements AsyncDisposable {
       reportsProblem(
         ending,
         (line) => this.#usualLines.has(withoutNumbers(line)),
-        this.#printErrors.has(name),
+        this.#haveReportedOutage.has(name),
       );
     const mayBeRequest = kind !== 'late' && kind !== 'broken' && !isProblem;
     const isNormal = mayBeRequest && isRoutine(ending);
