@@ -35,6 +35,8 @@ export interface DriveRequest {
    */
   readonly messageLog?: MessageLog;
   readonly log: Log;
+  /** See {@link Features.rarePathsAt}. */
+  readonly rarePathsAt?: (node: string) => Promise<readonly string[]>;
   /** Logs one line of a client program's output. */
   readonly clientLog?: (line: string) => void;
   /**

@@ -186,6 +186,7 @@ export class RunDriver {
       features: {
         ...featuresOf(request, cluster, (error, when) => recordWrongData(request, error, when)),
         upgrade: this.#upgrade,
+        rarePathsAt: request.rarePathsAt,
       },
     });
     this.#programs = binding.isProgram && new ClientPrograms(request);

@@ -9,7 +9,7 @@ import { readLogLines, type RawLogs } from '../report/nodes/logs.ts';
 import { eventIn, judgeEvents } from '../judge/judge-trace.ts';
 import type { PreparedTest } from '../plan/prepare.ts';
 import { checkPrintedReports } from './printed-reports.ts';
-import { recordRarePaths } from './rare-paths.ts';
+import { rarePathsOf, recordRarePaths } from './rare-paths.ts';
 
 const TOO_LONG =
   'a log is too long to be read in full; shorten the run, or raise LABRYS_MAX_LOG to at most 60MB';
@@ -54,11 +54,7 @@ export async function checkLogs(prepared: PreparedTest, folder: string, recorder
     // If a log cannot be read, count no rare paths and leave the verdict unchanged. The checks below read the logs
     // again, and report the error.
     logs = await readLogLines(folder, plan.nodes).catch(() => undefined);
-    recordRarePaths(
-      typeof rarePaths === 'function' ? rarePaths(settings.options, plan.workload.name) : rarePaths,
-      logs ?? { lines: [], isComplete: false },
-      recorder,
-    );
+    recordRarePaths(rarePathsOf(prepared), logs ?? { lines: [], isComplete: false }, recorder);
   }
 
   if (printedReports !== undefined)

@@ -23,6 +23,7 @@ import type { ClusterTeardown } from './cluster-teardown.ts';
 import { errorMessage } from './error-message.ts';
 import { memoryStore, type Print, type Recording, type Store } from './store.ts';
 import { UnhandledErrors } from './unhandled-errors.ts';
+import { rarePathsOf, takenPaths } from './rare-paths.ts';
 import { watchHistory, type HistoryWatch } from './watch-history.ts';
 
 /** The callbacks that keep the caller of a run informed while the history is being recorded. */
@@ -239,7 +240,7 @@ function provision(prepared: OpenTest, folder: string, log: Log, signal: AbortSi
 function driveCluster(
   { plan, options, system, settings, workload, faults, runtime, environment }: OpenTest,
   cluster: Cluster,
-  { recorder, messageLog, journal, clientLog }: Recording,
+  { recorder, messageLog, journal, clientLog, readLog }: Recording,
   control: Pick<DriveRequest, 'log' | 'signal' | 'onReady' | 'onProgress' | 'beforeLoad'>,
 ): Promise<DriveSummary> {
   return drive({
@@ -256,6 +257,8 @@ function driveCluster(
     messageLog,
     journal,
     clientLog,
+    rarePathsAt:
+      readLog && (async (node) => takenPaths(rarePathsOf({ system, settings, plan }), await readLog(node))),
     ...control,
   });
 }

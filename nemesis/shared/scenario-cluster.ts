@@ -128,6 +128,8 @@ export interface ScenarioCluster
   leader(among?: readonly Node[], withinMs?: number): Promise<Node>;
   /** Waits until `count` more writes have been acknowledged. */
   writes(count: number, withinMs?: number): Promise<void>;
+  /** Returns the {@link System.rarePaths} that a node has taken so far. The list is always empty in the simulation. */
+  rarePathsAt(node: Node): Promise<readonly string[]>;
 }
 
 export type Undo = () => Promise<void>;

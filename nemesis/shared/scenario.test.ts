@@ -8,6 +8,7 @@ import { scenario, type Scenario } from './scenario.ts';
 import ambush from '../scenarios/ambush.ts';
 import briefLeaders from '../scenarios/brief-leaders.ts';
 import cascade from '../scenarios/cascade.ts';
+import catchUp from '../scenarios/catch-up.ts';
 import compactionDrill from '../scenarios/compaction-drill.ts';
 import recoveryDrill from '../scenarios/recovery-drill.ts';
 import formerMembers from '../scenarios/former-members.ts';
@@ -39,6 +40,7 @@ const threeNodeScenarios = [
   briefLeaders,
   cascade,
   longOutage,
+  catchUp,
 ];
 for (const fault of threeNodeScenarios)
   faultConformance(fault, async () => memoryTestbed(3), { capabilities });
@@ -46,6 +48,28 @@ for (const fault of [stalledRestart, recoveryDrill, compactionDrill])
   faultConformance(fault, async () => memoryTestbed(3), { capabilities: new Set([...capabilities, 'disk']) });
 for (const fault of [zombieLeader, shiftingMajorities, shiftingMembers, formerMembers])
   faultConformance(fault, async () => memoryTestbed(5), { capabilities });
+
+test.each([
+  { takesPath: true, absences: 1 },
+  { takesPath: false, absences: 2 },
+])(
+  'catch-up cuts its follower off again only if that has taken no new rare path: %o',
+  async ({ takesPath, absences }) => {
+    const base = faultContexts(memoryTestbed(3)).context(1);
+    const paths = ['an ordinary start'];
+    let cuts = 0;
+    const cut: FaultContext['cut'] = async (links) => {
+      cuts++;
+      const heal = await base.cut(links);
+      return () => heal().then(() => void (takesPath && paths.push('a snapshot')));
+    };
+    const { evidence } = await catchUp.inject(
+      { ...base, cut, features: { rarePathsAt: async () => [...paths] } },
+      'default',
+    );
+    expect([evidence.outcome, cuts]).toEqual(['confirmed', absences]);
+  },
+);
 
 /**
  * Runs a scenario on three in-memory nodes. The result includes the evidence that the scenario took effect, the notes

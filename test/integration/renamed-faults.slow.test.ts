@@ -70,7 +70,7 @@ function outcomeOf({ source, result: { verdict, sentence, evidence } }: Run, nam
 function simulatedSystemFor({ name, needs, needsFeatures }: Fault): string | undefined {
   const simulated: readonly Capability[] = ['kill', 'pause', 'cut', 'shape', 'clock', 'disk', 'stop'];
   if (
-    needsFeatures?.some((one) => one === 'admin' || one === 'databases') ||
+    needsFeatures?.some((one) => ['admin', 'databases', 'rarePaths'].includes(one)) ||
     !needs.every((need) => simulated.includes(need))
   )
     return undefined;

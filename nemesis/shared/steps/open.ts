@@ -65,6 +65,7 @@ export async function openScenarioCluster(
       ...linkSteps(state),
       ...diskSteps(state),
       ...waitingSteps(state),
+      rarePathsAt: async ({ name }) => (await context.features.rarePathsAt?.(name)) ?? [],
       skewClock: (clock, skew, ...on) => skewClock(state, clock, skew, on),
       removeMember: (node, at) => members.remove(node, at),
       returnMember: (node, as) => members.return(node, as),
