@@ -1,16 +1,14 @@
 import { defineClient } from 'labrys';
 import { requestOnce } from '../products/etcd/api.ts';
-import { thresholds } from '../products/etcd/config.ts';
 import etcd from '../products/etcd/system.ts';
+import { fixedOptions } from './shared/fixed-options.ts';
 import { separateServers } from './shared/separate-servers.ts';
 
-const { ready, version, leaders, clients, promises, options = {} } = etcd;
+const { ready, version, leaders, clients, promises } = etcd;
 
 export default defineClient({
   ports: { client: 2379 },
-  options: Object.fromEntries(
-    Object.entries(options).filter(([name]) => name !== 'version' && !(name in thresholds)),
-  ),
+  options: fixedOptions(etcd, 'reads', 'tokens'),
   ready,
   version,
   leaders,

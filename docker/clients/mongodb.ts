@@ -2,12 +2,13 @@ import { type Connection, defineClient, type Node } from 'labrys';
 import { clients } from '../products/mongodb/clients.ts';
 import { commandOnce } from '../products/mongodb/connection.ts';
 import mongodb from '../products/mongodb/system.ts';
+import { fixedOptions } from './shared/fixed-options.ts';
 import { onlyPrimary } from './shared/separate-servers.ts';
 
 /** The servers that are not part of a replica set. */
 const standalone = new WeakSet<Node>();
 
-const { version, leaders, packages, promises, expectedErrors, options = {} } = mongodb;
+const { version, leaders, packages, promises, expectedErrors } = mongodb;
 
 /**
  * The client for MongoDB. It expects the Compose file to initiate a replica set. A single server without a replica set
@@ -15,9 +16,7 @@ const { version, leaders, packages, promises, expectedErrors, options = {} } = m
  */
 export default defineClient({
   ports: { client: 27017 },
-  options: Object.fromEntries(
-    Object.entries(options).filter(([name]) => ['write-concern', 'reads'].includes(name)),
-  ),
+  options: fixedOptions(mongodb, 'write-concern', 'reads'),
   packages,
   account: ({ env }) => ({
     user: env['MONGO_INITDB_ROOT_USERNAME'] ?? env['MONGODB_INITDB_ROOT_USERNAME'],

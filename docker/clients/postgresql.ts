@@ -3,9 +3,10 @@ import { leadersAmong } from '../products/http-api.ts';
 import { clientsOf, SCHEMA, swarmWorkloads } from '../products/postgresql/clients.ts';
 import { connectTo, OWN_SCHEMA } from '../products/postgresql/connection.ts';
 import postgresql, { ask } from '../products/postgresql/system.ts';
+import { fixedOptions } from './shared/fixed-options.ts';
 import { onlyPrimary } from './shared/separate-servers.ts';
 
-const { ready, version, packages, options = {} } = postgresql;
+const { ready, version, packages } = postgresql;
 
 /**
  * The client for PostgreSQL. It supports a single server or a primary with standbys, and creates its tables in a
@@ -13,11 +14,7 @@ const { ready, version, packages, options = {} } = postgresql;
  */
 export default defineClient({
   ports: { sql: 5432 },
-  options: Object.fromEntries(
-    Object.entries(options)
-      .filter(([name]) => ['isolation', 'reads'].includes(name))
-      .map(([name, option]) => [name, { ...option, variations: [] }]),
-  ),
+  options: fixedOptions(postgresql, 'isolation', 'reads'),
   packages,
   account({ env }) {
     const user = env['POSTGRES_USER'] ?? env['POSTGRESQL_USERNAME'] ?? 'postgres';

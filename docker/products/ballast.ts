@@ -39,14 +39,16 @@ export const strideOf = (version: number): number => STRIDES[version % STRIDES.l
 const offsetsOf = (version: number): readonly number[] =>
   Array.from({ length: SLICE / strideOf(version) }, (_, i) => i * strideOf(version));
 
+type FillerRow = readonly [key: string, value: number];
+
+export const rowsOf = (slice: number, version: number): readonly FillerRow[] =>
+  offsetsOf(version).map((offset) => [fillerKey(slice * SLICE + offset), offset + SLICE * version]);
+
 /** Returns the rows that a version of a slice has, and that the version before it lacked. */
-export const rowsAddedBy = (
-  slice: number,
-  version: number,
-): readonly (readonly [key: string, value: number])[] =>
-  offsetsOf(version)
-    .filter((offset) => version === 0 || offset % strideOf(version - 1) !== 0)
-    .map((offset) => [fillerKey(slice * SLICE + offset), offset + SLICE * version]);
+export const rowsAddedBy = (slice: number, version: number): readonly FillerRow[] =>
+  rowsOf(slice, version).filter(
+    ([, value]) => version === 0 || (value % SLICE) % strideOf(version - 1) !== 0,
+  );
 
 /**
  * Throws a {@link Violation} unless a change to `version` has found all rows of the version before it. The change might

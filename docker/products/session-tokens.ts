@@ -32,6 +32,17 @@ export const withTokens =
     workload === 'sessions' && tokens !== 'off' ? models : [];
 
 /**
+ * Returns the `variations` of an option whose value `weak` leaves only the guarantees of sessions. A swarm uses that value
+ * in a sixth of its tests, for which the system's `swarmWorkloads` must then list only `sessions`.
+ */
+export const weakForSessions =
+  (usual: string, weak: string) =>
+  (_: Settings['options'], workload?: string): readonly string[] => {
+    if (workload === undefined) return [usual, usual, usual, usual, usual, weak];
+    return workload === 'sessions' ? [usual, weak] : [];
+  };
+
+/**
  * A replicated store whose servers can report their replication position, such as a log offset. A session's token is
  * the latest position that it has seen, and the session passes this token to the store's methods. If the server has not
  * reached that position, a method has no effect and resolves with `behind`, possibly after waiting for up to

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { AdminOperation, SystemContext, Node } from 'labrys';
 import { requestOnce, requestLines, encode } from './api.ts';
+import { ballast } from './stored-data.ts';
 
 const COMPACTION_TIMEOUT_MS = 8000;
 /** The timeout for a leadership transfer. */
@@ -8,7 +9,7 @@ const TRANSFER_TIMEOUT_MS = 3000;
 
 /** The maintenance commands that an operator would run with `etcdctl`. */
 export const admin: Readonly<Record<string, AdminOperation>> = {
-  compact: {
+  compact: ballast.around({
     about: 'compact the key-value store: discard all revisions before the current one',
     async run(at, context) {
       const { header } = await requestOnce<EtcdResponse>(at, context, 'kv/range', { key: encode('ready') });
@@ -25,8 +26,8 @@ export const admin: Readonly<Record<string, AdminOperation>> = {
         );
       return `${at.name} has discarded all revisions up to ${revision - 1}`;
     },
-  },
-  defragment: {
+  }),
+  defragment: ballast.around({
     about: 'defragment a member’s database file; the member does not respond meanwhile',
     async run(at, context) {
       const before = await databaseFile(at, context);
@@ -36,8 +37,8 @@ export const admin: Readonly<Record<string, AdminOperation>> = {
         throw new Error(`${at.name} has not replaced its database file: ${after.file}`);
       return `${at.name} has replaced its database file: ${before.bytes} bytes before, ${after.bytes} after`;
     },
-  },
-  snapshot: {
+  }),
+  snapshot: ballast.around({
     about: 'download a snapshot of a member’s database, as a backup does',
     async run(at, { signal }) {
       const chunks = (await requestLines(at, 'maintenance/snapshot', {}, signal)).map(
@@ -50,7 +51,7 @@ export const admin: Readonly<Record<string, AdminOperation>> = {
         throw new Error(`the snapshot of ${at.name} has a wrong checksum; it is ${all.length} bytes long`);
       return `snapshot of ${at.name}: ${snapshot.length} bytes, checksum correct`;
     },
-  },
+  }),
   'move-leader': {
     about: 'transfer leadership to another member',
     atLeader: true,

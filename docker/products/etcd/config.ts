@@ -1,4 +1,5 @@
 import { type Member, type Settings, type SystemOption, UsageError } from 'labrys';
+import { SLICE } from '../ballast.ts';
 
 /**
  * The options that set the server's thresholds, such as how many log entries trigger a snapshot. The defaults are
@@ -105,6 +106,8 @@ export function configOf(
       // throughput.
       'heartbeat-interval': 100,
       'election-timeout': 1000,
+      // One transaction changes a whole slice of filler keys.
+      'max-txn-ops': 2 * SLICE,
       ...thresholdsOf(options),
     },
     null,

@@ -29,17 +29,19 @@ const STREAM_NOT_FOUND = 10059;
 /** The name of the single stream that holds the messages of all workloads. */
 export const STREAM = 'labrys';
 
-/** Returns the names of the forms in which a message can be published. See {@link System.forms}. */
-export const forms = (_: Settings['options'], workload: string): readonly string[] =>
-  workload === 'watch'
-    ? []
-    : ['message-id', 'expected-stream', 'large-message', ...(workload === 'register' ? ['rollup'] : [])];
+/** Returns the names of the forms. See {@link System.forms}. */
+export const forms = (_: Settings['options'], workload: string): readonly string[] => [
+  'message-id',
+  'expected-stream',
+  'large-message',
+  ...(workload === 'register' ? ['rollup'] : []),
+  ...(workload === 'watch' ? ['shared-connection', 'small-batches'] : []),
+];
 
 /** Large messages fill the stream's files, so that a short test uses several of them. */
 const PADDING = ' '.repeat(8000);
 
-/** A call, or just its signal if the message has no forms. */
-type Publishing = AbortSignal | Pick<Call, 'form' | 'signal'>;
+type Publishing = Pick<Call, 'form' | 'signal'>;
 
 /** A message that was received from a queue, and the subject to which its acknowledgement must be sent. */
 export interface Delivery {
@@ -113,10 +115,10 @@ export class Stream {
     call: Publishing,
     after?: number,
   ): Promise<number | undefined> {
-    const { signal, form } = call instanceof AbortSignal ? { signal: call, form: undefined } : call;
+    const { signal, form } = call;
     return await this.request(signal, async ({ stream }) => {
       const { headers } = await import('@nats-io/transport-node');
-      const added = form?.<Readonly<Record<string, string>>>({
+      const added = form<Readonly<Record<string, string>>>({
         plain: {},
         'message-id': { 'Nats-Msg-Id': randomUUID() },
         'expected-stream': { 'Nats-Expected-Stream': STREAM },
@@ -124,8 +126,8 @@ export class Stream {
         rollup: { 'Nats-Rollup': 'sub' },
       });
       const all = headers();
-      for (const [name, text] of Object.entries(added ?? {})) all.set(name, text);
-      const payload = `${value}${form?.({ plain: '', 'large-message': PADDING }) ?? ''}`;
+      for (const [name, text] of Object.entries(added)) all.set(name, text);
+      const payload = `${value}${form({ plain: '', 'large-message': PADDING })}`;
       const expect = after === undefined ? {} : { expect: { lastSubjectSequence: after } };
       try {
         return (await stream.publish(subject, payload, { timeout: REQUEST_MS, headers: all, ...expect })).seq;

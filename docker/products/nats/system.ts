@@ -1,18 +1,15 @@
-import { type SystemContext, deadline, defineSystem, type Node } from 'labrys';
+import { defineSystem, type Node } from 'labrys';
 import { debianVersions } from '../debian-image.ts';
 import { eventually } from '../http-api.ts';
 import { clients } from './clients.ts';
 import { connectTo, forms, STREAM } from './connection.ts';
+import { ask, jetStreamOf, REQUEST_TIMEOUT_MS } from './monitoring.ts';
 import { PEERS_FILE, peersOf } from './peers.ts';
 import { startCommand } from './start.ts';
+import { admin, verify } from './stored-data.ts';
 import { requireSyncInterval } from './sync-interval.ts';
 import { watchClient } from './watch.ts';
 
-/**
- * The timeout for queries about a node's state. It is short so that a paused or partitioned node does not delay the
- * queries to the other nodes.
- */
-const REQUEST_TIMEOUT_MS = 1_000;
 /** JetStream keeps at most five replicas of a stream. */
 const MAX_REPLICAS = 5;
 
@@ -39,6 +36,8 @@ export default defineSystem({
         'when messages are synced to disk: 2m is NATS’ default; always syncs them before they are acknowledged',
       default: '2m',
       choices: ['2m', '10s', 'always'],
+      // With the other values, a power failure may lose messages by design. Versions before 2.10 lack the setting.
+      variations: ({ version = '' }) => (/^2\.\d\d/.test(version) ? ['always'] : []),
     },
     reads: {
       about:
@@ -52,6 +51,12 @@ export default defineSystem({
       default: '0',
       choices: ['0', '1', '5'],
       variations: ['0', '1', '5'],
+    },
+    compression: {
+      about: 'how the stream compresses its files; versions before 2.10 ignore this',
+      default: 'none',
+      choices: ['none', 's2'],
+      variations: ['none', 'none', 's2'],
     },
     version: versions.option,
   },
@@ -109,8 +114,9 @@ export default defineSystem({
       try {
         await manager.streams.add({
           name: STREAM,
-          subjects: ['register.*', 'set.*', 'log.*', 'queue.*', 'watch.*', 'ids'],
+          subjects: ['register.*', 'set.*', 'log.*', 'queue.*', 'watch.*', 'ids', 'ballast.>'],
           num_replicas: Math.min(nodes.length, MAX_REPLICAS),
+          ...(context.settings.options['compression'] === 's2' && { compression: 's2' }),
           allow_direct: true,
           allow_rollup_hdrs: true,
           ...(workload === 'register' && history > 0 && { max_msgs_per_subject: history }),
@@ -126,12 +132,16 @@ export default defineSystem({
     );
     return nodes.flatMap(({ name }, i) => (seen[i]?.stream?.leader === name ? [{ node: name }] : []));
   },
+  admin,
+  verify,
   rarePaths: {
     'the stream elected a new leader': /JetStream cluster new stream leader/,
     'the cluster elected a new metadata leader': /Self is new JetStream cluster metadata leader/,
   },
   clients: [...clients, watchClient],
   forms,
+  // `register` is not the first, because its reads are known to be stale at times, which would end most swarms.
+  swarmWorkloads: ['set', 'register', 'log', 'queue', 'redelivery', 'unique-ids', 'watch'],
   // Every message has a checksum, and a replica is meant to copy what it has lost from the others.
   toleratesDamagedFiles: true,
   files: ['jetstream/**/*.blk', 'jetstream/**/snapshots/*'],
@@ -141,27 +151,3 @@ export default defineSystem({
   // may finish dequeuing the next message first.
   workloads: { queue: { workload: 'queue', with: { promise: 'total' } } },
 });
-
-interface JetStreamState {
-  readonly meta_cluster?: { readonly leader?: string };
-  readonly account_details?: readonly {
-    readonly stream_detail?: readonly {
-      readonly name: string;
-      readonly cluster?: { readonly leader?: string };
-    }[];
-  }[];
-}
-
-/** Returns a node's view of the JetStream cluster and of the stream. */
-async function jetStreamOf(node: Node, context: SystemContext) {
-  const state = await ask<JetStreamState>(node, 'jsz?accounts=true&streams=true', context);
-  const streams = state.account_details?.flatMap(({ stream_detail = [] }) => stream_detail);
-  return { ...state, stream: streams?.find(({ name }) => name === STREAM)?.cluster };
-}
-
-/** Sends a request to a server's monitoring port and returns the parsed response. */
-async function ask<T>(node: Node, path: string, { time, signal }: SystemContext): Promise<T> {
-  using limit = deadline(time, REQUEST_TIMEOUT_MS, signal);
-  const reply = await fetch(`http://${node.address('monitor')}/${path}`, { signal: limit.signal });
-  return (await reply.json()) as T;
-}

@@ -1,4 +1,4 @@
-import { NotApplied, type Time } from 'labrys';
+import { type ChooseForm, NotApplied, type Time } from 'labrys';
 import type { WatchEvent } from 'labrys/workloads/watch';
 import { type Batch, type Cursor, WAIT_MS, watchClientOn } from '../watch-client.ts';
 import { type NatsClient, Stream, STREAM } from './connection.ts';
@@ -6,6 +6,8 @@ import { type NatsClient, Stream, STREAM } from './connection.ts';
 const PREFIX = 'watch.';
 /** The statuses with which a server ends a batch when it has no more messages. */
 const NO_MORE = new Set([404, 408]);
+/** How many other consumers use the watcher's connection in the form `shared-connection`. */
+const COMPANIONS = 2;
 
 /**
  * The client for the `watch` workload. Each key is a subject, and publishing an empty message deletes the key. As in
@@ -15,22 +17,24 @@ const NO_MORE = new Set([404, 408]);
 export const watchClient = watchClientOn<number>(({ node, settings, time }) => {
   const stream = new Stream(node.address('client'), settings);
   return {
-    write: async ({ key, value, signal }) => void (await stream.publish(PREFIX + key, value, signal)),
-    delete: async ({ key, signal }) => void (await stream.publish(PREFIX + key, '', signal)),
+    write: async (call) => void (await stream.publish(PREFIX + call.key, call.value, call)),
+    delete: async (call) => void (await stream.publish(PREFIX + call.key, '', call)),
     read: async ({ key, signal }) => (await stream.last(PREFIX + key, signal))?.value || null,
     entries: async () => ({ events: [], position: 0 }),
-    resume: (last, signal) => stream.request(signal, (client) => openConsumer(stream, client, last, time)),
+    resume: (last, signal, form) =>
+      stream.request(signal, (client) => openConsumer(stream, client, last, time, form)),
     close: () => stream.close(),
   };
 });
 
 async function openConsumer(
   stream: Stream,
-  { manager }: NatsClient,
+  { manager, nats: connection }: NatsClient,
   last: number,
   time: Time,
+  form: ChooseForm,
 ): Promise<Cursor<number>> {
-  const { name } = await manager.consumers.add(STREAM, {
+  const config = {
     filter_subject: `${PREFIX}*`,
     deliver_policy: 'by_start_sequence',
     opt_start_seq: last + 1,
@@ -38,13 +42,22 @@ async function openConsumer(
     mem_storage: true,
     num_replicas: 1,
     inactive_threshold: 5_000_000_000,
-  });
+  } as const;
+  const { name } = await manager.consumers.add(STREAM, config);
+  // The server pushes the messages of the other consumers, and removes them once they have no subscriber.
+  const companions = Array.from({ length: form({ plain: 0, 'shared-connection': COMPANIONS }) }, (_, i) =>
+    connection.subscribe(`_INBOX.${name}.${i}`, { callback: () => {} }),
+  );
+  for (const companion of companions)
+    await manager.consumers.add(STREAM, { ...config, deliver_subject: companion.getSubject() });
+  /** The size doubles whenever a batch is full, so that the watcher can catch up. */
+  let batchSize = form({ plain: 1_000_000, 'small-batches': 1 });
   let delivered = 0;
   /** Requests the available messages directly, because the library's `fetch` waits for at least a second. */
   const pull = async ({ nats }: NatsClient, position: number): Promise<Batch<number>> => {
     const reply = `_INBOX.${name}`;
     const messages = nats.subscribe(reply);
-    const body = JSON.stringify({ batch: 1_000_000, no_wait: true });
+    const body = JSON.stringify({ batch: batchSize, no_wait: true });
     nats.publish(`$JS.API.CONSUMER.MSG.NEXT.${STREAM}.${name}`, body, { reply });
     const events: WatchEvent[] = [];
     for await (const message of messages) {
@@ -58,6 +71,9 @@ async function openConsumer(
       if (inConsumer !== ++delivered) throw new NotApplied('a message of the consumer was dropped');
       events.push([message.subject.slice(PREFIX.length), Number(message.string()) || null]);
       position = inStream as number;
+      if (events.length < batchSize) continue;
+      batchSize *= 2;
+      return { events, position };
     }
     throw new NotApplied('the connection was closed');
   };
@@ -67,7 +83,10 @@ async function openConsumer(
       if (batch.events.length === 0) await time.sleep(WAIT_MS / 10, signal);
       return batch;
     },
-    // If this request fails, the server deletes the consumer anyway after a period of inactivity.
-    close: () => void manager.consumers.delete(STREAM, name).catch(() => {}),
+    close() {
+      for (const companion of companions) companion.unsubscribe();
+      // If this request fails, the server deletes the consumer anyway after a period of inactivity.
+      manager.consumers.delete(STREAM, name).catch(() => {});
+    },
   };
 }

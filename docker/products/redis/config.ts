@@ -13,6 +13,8 @@ export const replicationOptions = {
     about: 'when writes are synced to the append-only file; off disables persistence',
     default: 'everysec',
     choices: ['everysec', 'always', 'off'],
+    // With the other values, a crash may lose writes by design, which would hide any bug.
+    variations: ['always'],
   },
   thresholds: {
     about:

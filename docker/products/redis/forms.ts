@@ -5,7 +5,9 @@ import type { RedisStore } from './store.ts';
 
 /** Returns the names of the forms. See {@link System.forms}. */
 export const forms = (_: Settings['options'], workload: string): readonly string[] =>
-  workload === 'sessions' ? [] : ['other-command', 'script', 'multi', 'renamed-key', 'restored-key'];
+  workload === 'sessions'
+    ? []
+    : ['other-command', 'script', 'multi', 'renamed-key', 'restored-key', 'expiring-key'];
 
 /** Runs the command in its arguments. It raises the command's error with the same code. */
 const CALL = 'return redis.pcall(unpack(ARGV))';
@@ -25,6 +27,11 @@ if dump then
   if reply.err then return reply end
 end
 ${CALL}`;
+/** Gives a key a lifetime of a century, and then runs the command in its arguments. */
+const EXPIRE = `
+local reply = redis.pcall('EXPIRE', KEYS[1], 3200000000)
+if type(reply) == 'table' then return reply end
+${CALL}`;
 
 type Context = Pick<Call, 'key' | 'form' | 'signal'>;
 
@@ -43,6 +50,7 @@ export function formsOfWrite(command: Command): Forms<Command> {
     script: inScript(CALL, command),
     'renamed-key': inScript(RENAME, command, other),
     'restored-key': inScript(RESTORE, command),
+    'expiring-key': inScript(EXPIRE, command),
   };
 }
 

@@ -1,5 +1,6 @@
 import { type Leader, type SystemContext, defineSystem, type Node, type System } from 'labrys';
 import type { CondaVersions } from '../conda-versions.ts';
+import { keyBallastOption } from '../key-ballast.ts';
 import { tokensOption } from '../session-tokens.ts';
 import { redisClients } from './clients.ts';
 import { replicationOptions, sentinelConfig, serverConfig } from './config.ts';
@@ -8,6 +9,7 @@ import { findPrimaries } from './find-primaries.ts';
 import { forms } from './forms.ts';
 import { GET_PRIMARY, SERVICE, sentinelStore } from './sentinel-store.ts';
 import { offsetsClient } from './sessions.ts';
+import { admin, ballast, untilReplicated, verify } from './stored-data.ts';
 
 /**
  * Creates a system that consists of a primary and its replicas, with automatic failover by Sentinel.
@@ -23,8 +25,6 @@ export const sentinelSystem = (
     name,
     about,
     readySeconds: 60,
-    // A primary is ready only when it has a replica.
-    minNodes: () => 2,
     // A Sentinel begins a failover after 2 s, and then needs time to inform the other Sentinels.
     electionSeconds: 10,
     ports: { redis: 6379, sentinel: 26379 },
@@ -36,6 +36,7 @@ export const sentinelSystem = (
         default: 'primary',
         choices: ['primary', 'own'],
       },
+      ballast: keyBallastOption,
       tokens: tokensOption,
       version: versions.option,
     },
@@ -53,6 +54,7 @@ export const sentinelSystem = (
           `${self.data}/redis.conf`,
           `${self.data}/sentinel.conf`,
           `${name}-check-aof`,
+          members.length > 1 ? '1.5' : '0',
         ],
         files: {
           'redis.conf':
@@ -75,7 +77,8 @@ export const sentinelSystem = (
         const [, replicas] = details as unknown as [number, readonly Reply[]];
         if (primary.join(':') !== node.address('redis'))
           throw new Error('it is a primary, but its Sentinel reports another one');
-        if (replicas.length > 0) return;
+        // A quorum of one Sentinel means that this is the only node.
+        if (replicas.length > 0 || (await sentinelStatus(node, context))['quorum'] === '1') return;
         // Send a PING to find out why the primary has no replicas. Replicas begin their handshake with a PING, and a
         // primary rejects it after a disk error.
         await sendOnce(node, 'redis', ['PING'], context);
@@ -103,7 +106,11 @@ export const sentinelSystem = (
           await context.time.sleep(50, context.signal);
         }
       }
+      await ballast.create(nodes[0] as Node, context);
+      await untilReplicated(nodes, context);
     },
+    admin,
+    verify,
     /**
      * Returns the primaries that clients are using, with Sentinel's failover epoch as the term. If there are two, the
      * one with the lower term is isolated and has been replaced. A replaced primary is omitted once the Sentinel on its
@@ -149,14 +156,16 @@ export const sentinelSystem = (
 
 /**
  * The script that runs a server and its Sentinel. After a power failure, Redis refuses to start with a truncated
- * append-only file, so the script first repairs the file, as the error message recommends. Sentinel starts after the
+ * append-only file, so the script first repairs the file, as the error message recommends. Sentinel starts `$4` seconds after the
  * servers, because if it does not find the replicas immediately, it waits 10 s before it checks again.
+ * From version 7 on, a server must be told to allow `DEBUG DIGEST`, which the final check uses.
  */
 const START_BOTH = `
 log=$(dirname "$1")/appendonlydir/appendonly.aof.manifest
 [ ! -s "$log" ] || $3 "$log" > /dev/null || yes | $3 --fix "$log"
-$0 "$1" & server=$!
-(sleep 1.5; exec $0 "$2" --sentinel) & sentinel=$!
+$0 --version | grep -q ' v=[1-6][.]' || debug='--enable-debug-command yes'
+$0 "$1" $debug & server=$!
+(sleep $4; exec $0 "$2" --sentinel) & sentinel=$!
 trap : TERM
 wait -n
 kill $server $sentinel 2> /dev/null

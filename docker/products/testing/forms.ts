@@ -136,7 +136,9 @@ export function testForms(
         if (number % OPERATIONS_PER_KEY === 1) next = model((key = `form${number}`));
         const [f, input, expected, apply] = next(random, number);
         const chosen: string[] = [];
-        const enabled = forms.filter((name) => name !== 'bulk-change' || workload.name === product.workload);
+        const enabled = forms.filter(
+          (name) => !name.startsWith('bulk-c') || workload.name === product.workload,
+        );
         const seed = random.below(2 ** 30);
         const attempt = async (left: number): Promise<object | undefined> => {
           const form = formChooser(enabled, seed, (name) => chosen.push(name));

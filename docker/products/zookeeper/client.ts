@@ -1,5 +1,5 @@
 import { type ChooseForm, type Connection, NotApplied } from 'labrys';
-import { create, type NodeData, getChildren, getData, setData, sync } from './requests.ts';
+import { create, type NodeData, getAll, getChildren, getData, setData, sync } from './requests.ts';
 import { ZooKeeperError, Session } from './session.ts';
 
 /** A session expires after this time without a request or ping from its client. */
@@ -28,12 +28,15 @@ export class ZooKeeperClient {
     return this.#session;
   }
 
-  async getData(path: string, signal: AbortSignal): Promise<NodeData | undefined> {
-    return await getData(await this.#sessionForRead(signal), path, signal);
+  async getData(path: string, signal: AbortSignal, form?: ChooseForm): Promise<NodeData | undefined> {
+    const session = await this.#sessionForRead(signal);
+    if (form?.({ plain: false, 'multi-read': true })) return (await getAll(session, [path], signal))[0];
+    return await getData(session, path, signal);
   }
 
-  async getChildren(path: string, signal: AbortSignal): Promise<readonly string[]> {
-    return await getChildren(await this.#sessionForRead(signal), path, signal);
+  async getChildren(path: string, signal: AbortSignal, form?: ChooseForm): Promise<readonly string[]> {
+    const withStat = form?.({ plain: false, 'children-with-stat': true });
+    return await getChildren(await this.#sessionForRead(signal), path, signal, { withStat });
   }
 
   /** Sets the data of a znode, and creates the znode if necessary. */
@@ -72,7 +75,7 @@ export class ZooKeeperClient {
     form?: ChooseForm,
   ): Promise<boolean> {
     for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-      const current = await this.getData(path, signal);
+      const current = await this.getData(path, signal, form);
       const data = next(current?.data);
       if (data === undefined) return false;
       const session = await this.session();

@@ -17,8 +17,8 @@ const on = clientsOn((connection) => new ZooKeeperClient(connection));
 const registerClient = on(register, (client) => {
   const pathOf = (key: Key): string => `/register/${key}`;
   return {
-    async read({ key, signal }) {
-      const found = await client.getData(pathOf(key), signal);
+    async read({ key, form, signal }) {
+      const found = await client.getData(pathOf(key), signal, form);
       return found === undefined ? null : Number(found.data);
     },
     async write({ key, value, form, signal }) {
@@ -42,7 +42,7 @@ const setClient = on(set, (client) => {
     async add({ key, value, form, signal }) {
       await client.createWithParent(`${pathOf(key)}/${value}`, signal, form);
     },
-    read: async ({ key, signal }) => (await client.getChildren(pathOf(key), signal)).map(Number),
+    read: async ({ key, form, signal }) => (await client.getChildren(pathOf(key), signal, form)).map(Number),
   };
 });
 
@@ -50,7 +50,8 @@ const setClient = on(set, (client) => {
 const counterClient = on(counter, (client) => {
   const pathOf = (key: Key): string => `/counter/${key}`;
   return {
-    read: async ({ key, signal }) => Number((await client.getData(pathOf(key), signal))?.data ?? 0),
+    read: async ({ key, form, signal }) =>
+      Number((await client.getData(pathOf(key), signal, form))?.data ?? 0),
     async add({ key, value, form, signal }) {
       await client.update(pathOf(key), signal, (data) => `${Number(data ?? 0) + value}`, form);
     },
@@ -78,7 +79,7 @@ const queueClient = on(queue, (client) => {
     },
     async dequeue({ key, form, signal }) {
       for (;;) {
-        const names = await client.getChildren(pathOf(key), signal);
+        const names = await client.getChildren(pathOf(key), signal, form);
         if (names.length === 0) return null;
         const inOrder = names
           .map((name) => name.split('-'))

@@ -9,55 +9,111 @@ const GET_DATA = 4;
 const SET_DATA = 5;
 const GET_CHILDREN = 8;
 const SYNC = 9;
+const GET_CHILDREN_2 = 12;
 const CHECK = 13;
 const MULTI = 14;
 const CREATE_2 = 15;
+const MULTI_READ = 22;
 const SET_WATCHES_2 = 105;
 /** The type of a result in a transaction that has failed. */
 const FAILED = -1;
 
-/** The names of the forms of a write. */
-export const FORMS = ['create-with-stat', 'multi', 'multi-with-check', 'failed-multi'];
+/** The names of the forms of reads and writes. */
+export const FORMS = [
+  'create-with-stat',
+  'multi',
+  'multi-with-check',
+  'failed-multi',
+  'several-keys',
+  'multi-read',
+  'children-with-stat',
+];
+
+/** A request that can be sent alone or as a part of a transaction. */
+type Request = readonly [type: number, body: Writer];
+
+export function creation(
+  path: string,
+  data: string,
+  mode: CreateMode = 'persistent',
+  type = CREATE,
+): Request {
+  const openAcl = new Writer().int(1).int(31).bytes('world').bytes('anyone');
+  return [type, new Writer().bytes(path).bytes(data).append(openAcl).int(FLAGS[mode])];
+}
+
+/** The version -1 matches any version. */
+export const update = (path: string, data: string, version = -1): Request => [
+  SET_DATA,
+  new Writer().bytes(path).bytes(data).int(version),
+];
+export const deletion = (path: string): Request => [DELETE, new Writer().bytes(path).int(-1)];
+const existenceCheck = (path: string): Request => [CHECK, new Writer().bytes(path).int(-1)];
+
+/** Returns the body of a request that consists of several others. */
+function bodyOfAll(requests: readonly Request[]): Writer {
+  const all = new Writer();
+  for (const [type, body] of requests) all.int(type).bool(false).int(-1).append(body);
+  return all.int(-1).bool(true).int(-1);
+}
+
+/** Reads the next result in the reply to several requests. */
+function readResult<T>(reply: Reader, read: (reply: Reader) => T): T | Error {
+  const [kind] = [reply.int(), reply.bool(), reply.int()];
+  if (kind !== FAILED) return read(reply);
+  // The code is 0 if the request itself could have been applied.
+  const code = reply.int();
+  return code === 0 || REJECTIONS[code]
+    ? new ZooKeeperError(REJECTIONS[code] ?? 'rolled back')
+    : new Error(`error ${code}`);
+}
+
+/** Sends a transaction (`multi`), and returns the result of its first request. */
+export async function transact<T>(
+  session: Session,
+  requests: readonly Request[],
+  read: (reply: Reader) => T,
+  signal: AbortSignal,
+): Promise<T> {
+  const result = await session.request(
+    MULTI,
+    bodyOfAll(requests),
+    (reply) => readResult(reply, read),
+    signal,
+  );
+  if (result instanceof Error) throw result;
+  return result;
+}
 
 /**
- * Sends a write, either alone or in a transaction (`multi`). With the form `failed-multi`, the write is first sent in a
+ * Sends a write to `path`, either alone or in a transaction. With the form `failed-multi`, the write is first sent in a
  * transaction that fails after it, which must leave no trace.
  */
 async function write<T>(
   session: Session,
-  [type, body]: readonly [type: number, body: Writer],
+  [path, request]: readonly [path: string, request: Request],
   read: (reply: Reader) => T,
   signal: AbortSignal,
   form?: ChooseForm,
 ): Promise<T> {
-  const header = (kind: number, isLast = false): Writer => new Writer().int(kind).bool(isLast).int(-1);
-  const multi = (checked?: string): Promise<T> => {
-    const all = header(type).append(body);
-    if (checked !== undefined) all.append(header(CHECK).bytes(checked).int(-1));
-    const readFirst = (reply: Reader): T | Error => {
-      const [kind] = [reply.int(), reply.bool(), reply.int()];
-      if (kind !== FAILED) return read(reply);
-      // The code is 0 if the write itself could have been applied.
-      const code = reply.int();
-      return code === 0 || REJECTIONS[code]
-        ? new ZooKeeperError(REJECTIONS[code] ?? 'rolled back')
-        : new Error(`error ${code}`);
-    };
-    return session
-      .request(MULTI, all.append(header(-1, true)), readFirst, signal)
-      .then((result) => (result instanceof Error ? Promise.reject(result) : result));
-  };
+  const multi = (...others: Request[]): Promise<T> => transact(session, [request, ...others], read, signal);
   if (form?.({ plain: false, 'failed-multi': true })) {
-    const failed = await multi('/absent').then(
+    const failed = await multi(existenceCheck('/absent')).then(
       () => false,
       (error: Error) => error instanceof ZooKeeperError || Promise.reject(error),
     );
     if (!failed)
       throw new Violation('a transaction succeeded although it required a znode that does not exist');
   }
-  const alone = (): Promise<T> => session.request(type, body, read, signal);
+  const alone = (): Promise<T> => session.request(...request, read, signal);
   return await (
-    form?.({ plain: alone, multi: () => multi(), 'multi-with-check': () => multi('/') }) ?? alone
+    form?.({
+      plain: alone,
+      multi: () => multi(),
+      'multi-with-check': () => multi(existenceCheck('/')),
+      // The sibling triggers watches, but no read may ever see it.
+      'several-keys': () => multi(creation(`${path}~`, ''), deletion(`${path}~`)),
+    }) ?? alone
   )();
 }
 
@@ -65,7 +121,11 @@ async function write<T>(
 export interface NodeData {
   readonly data: string;
   readonly version: number;
+  /** The number of its children. */
+  readonly children: number;
 }
+
+const readNode = (reply: Reader): NodeData => ({ data: reply.text(), ...readStat(reply) });
 
 /**
  * The kind of znode to create. An ephemeral znode is deleted when its session ends. For a sequential znode, the server
@@ -88,10 +148,8 @@ export function create(
   signal: AbortSignal,
   form?: ChooseForm,
 ): Promise<string> {
-  const openAcl = new Writer().int(1).int(31).bytes('world').bytes('anyone');
-  const body = new Writer().bytes(path).bytes(data).append(openAcl).int(FLAGS[mode]);
   const type = form?.({ plain: CREATE, 'create-with-stat': CREATE_2 }) ?? CREATE;
-  return write(session, [type, body], (reply) => reply.text(), signal, form);
+  return write(session, [path, creation(path, data, mode, type)], (reply) => reply.text(), signal, form);
 }
 
 /**
@@ -105,13 +163,32 @@ export function getData(
   { watch = false } = {},
 ): Promise<NodeData | undefined> {
   return undefinedIfMissing(
-    session.request(
-      GET_DATA,
-      new Writer().bytes(path).bool(watch),
-      (reply) => ({ data: reply.text(), version: readStat(reply).version }),
-      signal,
-    ),
+    session.request(GET_DATA, new Writer().bytes(path).bool(watch), readNode, signal),
   );
+}
+
+/** The most znodes that one request reads. A server rejects a request of more than a megabyte. */
+const MAX_READS = 2000;
+
+/** Reads many znodes, in order. The result has undefined for each one that does not exist. */
+export async function getAll(
+  session: Session,
+  paths: readonly string[],
+  signal: AbortSignal,
+): Promise<readonly (NodeData | undefined)[]> {
+  const results: (NodeData | Error)[] = [];
+  for (let i = 0; i < paths.length; i += MAX_READS) {
+    const reads = paths
+      .slice(i, i + MAX_READS)
+      .map((path): Request => [GET_DATA, new Writer().bytes(path).bool(false)]);
+    const readAll = (reply: Reader) => reads.map(() => readResult(reply, readNode));
+    results.push(...(await session.request(MULTI_READ, bodyOfAll(reads), readAll, signal)));
+  }
+  return results.map((result) => {
+    if (!(result instanceof Error)) return result;
+    if (result.message === 'no node') return undefined;
+    throw result;
+  });
 }
 
 /**
@@ -126,8 +203,7 @@ export function setData(
   signal: AbortSignal,
   form?: ChooseForm,
 ): Promise<bigint> {
-  const body = new Writer().bytes(path).bytes(data).int(version);
-  return write(session, [SET_DATA, body], (reply) => readStat(reply).mzxid, signal, form);
+  return write(session, [path, update(path, data, version)], (reply) => readStat(reply).mzxid, signal, form);
 }
 
 /** Deletes a znode. Resolves with false if it does not exist. */
@@ -137,7 +213,7 @@ export async function remove(
   signal: AbortSignal,
   form?: ChooseForm,
 ): Promise<boolean> {
-  const request = write(session, [DELETE, new Writer().bytes(path).int(-1)], () => true, signal, form);
+  const request = write(session, [path, deletion(path)], () => true, signal, form);
   return (await undefinedIfMissing(request)) === true;
 }
 
@@ -181,10 +257,15 @@ export async function getChildren(
   session: Session,
   path: string,
   signal: AbortSignal,
-  { watch = false } = {},
+  { watch = false, withStat = false } = {},
 ): Promise<readonly string[]> {
   const body = new Writer().bytes(path).bool(watch);
-  const request = session.request(GET_CHILDREN, body, (reply) => reply.list(() => reply.text()), signal);
+  const request = session.request(
+    withStat ? GET_CHILDREN_2 : GET_CHILDREN,
+    body,
+    (reply) => reply.list(() => reply.text()),
+    signal,
+  );
   return (await undefinedIfMissing(request)) ?? [];
 }
 
@@ -196,13 +277,19 @@ export function sync(session: Session, signal: AbortSignal): Promise<void> {
   return session.request(SYNC, new Writer().bytes('/'), () => undefined, signal);
 }
 
-/** Reads the fields that we need from a znode's `Stat`: the zxid of its last change, and its version. */
-function readStat(reply: Reader): { readonly mzxid: bigint; readonly version: number } {
+/** Reads a znode's `Stat`. `mzxid` is the zxid of its last change. */
+function readStat(reply: Reader): Omit<NodeData, 'data'> & { readonly mzxid: bigint } {
   reply.long(); // czxid: the zxid that created the node
   const mzxid = reply.long();
   reply.long(); // ctime
   reply.long(); // mtime
-  return { mzxid, version: reply.int() };
+  const version = reply.int();
+  reply.long(); // cversion and aversion
+  reply.long(); // ephemeralOwner
+  reply.int(); // dataLength
+  const children = reply.int();
+  reply.long(); // pzxid
+  return { mzxid, version, children };
 }
 
 async function undefinedIfMissing<T>(request: Promise<T>): Promise<T | undefined> {

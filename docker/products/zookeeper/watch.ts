@@ -27,8 +27,9 @@ interface Position {
 export const watchClient = watchClientOn<Position>((connection) => {
   const client = new ZooKeeperClient(connection);
   return {
-    write: ({ key, value, signal }) => client.write(pathOf(key), `${value}`, signal),
-    delete: async ({ key, signal }) => void (await remove(await client.session(), pathOf(key), signal)),
+    write: ({ key, value, form, signal }) => client.write(pathOf(key), `${value}`, signal, form),
+    delete: async ({ key, form, signal }) =>
+      void (await remove(await client.session(), pathOf(key), signal, form)),
     async read({ key, signal }) {
       const found = await client.getData(pathOf(key), signal);
       return found === undefined ? null : Number(found.data);

@@ -5,13 +5,15 @@ import { realTime } from '../../../../harness/support/time-real.ts';
 import watch from '../../../../workloads/watch.ts';
 import { testForms } from '../../testing/forms.ts';
 import { inSession, newSession, testSessionTokens } from '../../testing/sessions.ts';
+import { testStoredData } from '../../testing/stored-data.ts';
 import { testWatches } from '../../testing/watches.ts';
 import { admin } from '../admin.ts';
+import { encode, requestOnce } from '../api.ts';
 import system from '../system.ts';
 
 /** Defines the tests for the etcd clients that use a revision as their session token, and for the forms. */
 export function etcdSessions(runtime: Runtime): void {
-  const etcd = testCluster(system, runtime);
+  const etcd = testCluster(system, runtime, { options: { ballast: '1000' } });
   testWatches(etcd, 'all');
 
   test('a watcher whose revision has been compacted loses its token', async () => {
@@ -35,4 +37,18 @@ export function etcdSessions(runtime: Runtime): void {
 
   testSessionTokens(etcd, { reads: 'serializable' });
   testForms(etcd);
+  testStoredData(
+    etcd,
+    ['compact', 'snapshot'],
+    [
+      [
+        /the filler key stray is 1 at n1, but should be absent/,
+        async (leader) => {
+          const key = encode('~0/stray');
+          await requestOnce(leader, etcd.context(), 'kv/put', { key, value: encode('1') }, 5000);
+          return () => requestOnce(leader, etcd.context(), 'kv/deleterange', { key }, 5000);
+        },
+      ],
+    ],
+  );
 }

@@ -8,8 +8,9 @@ import queue from '../../../../workloads/queue.ts';
 import register from '../../../../workloads/register.ts';
 import uniqueIds from '../../../../workloads/unique-ids.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
-import { Stream } from '../connection.ts';
+import { connectTo, Stream } from '../connection.ts';
 import { testForms } from '../../testing/forms.ts';
+import { testStoredData } from '../../testing/stored-data.ts';
 import { testWatches } from '../../testing/watches.ts';
 import system from '../system.ts';
 
@@ -21,6 +22,21 @@ export function natsConformance(runtime: Runtime): void {
   const nats = testCluster(system, runtime, { options });
   testWatches(nats, 'all');
   testForms(nats);
+  testStoredData(
+    nats,
+    ['purge'],
+    [
+      [
+        /the filler batch empty has 0 of its 200 messages/,
+        async (leader) => {
+          const client = await connectTo(leader.address('client'));
+          const { stream, seq } = await client.stream.publish('ballast.empty.done');
+          return () =>
+            client.manager.streams.deleteMessage(stream, seq, false).then(() => client.nats.close());
+        },
+      ],
+    ],
+  );
 
   test('each data type works through several nodes', async () => {
     const [one, other] = [await nats.openClient(register, 'n1'), await nats.openClient(register, 'n2')];

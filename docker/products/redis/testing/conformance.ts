@@ -3,6 +3,8 @@ import type { Node, Runtime, System } from '../../../../harness/index.ts';
 import register from '../../../../workloads/register.ts';
 import uniqueIds from '../../../../workloads/unique-ids.ts';
 import { testForms } from '../../testing/forms.ts';
+import { testStoredData } from '../../testing/stored-data.ts';
+import { sendOnce } from '../connection.ts';
 import { testSessionTokens } from '../../testing/sessions.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
@@ -17,12 +19,39 @@ export function sentinelConformance(
   runtime: Runtime,
   { thorough = true }: { readonly thorough?: boolean } = {},
 ): void {
-  const redis = testCluster(system, runtime);
+  const redis = testCluster(system, runtime, { options: { ballast: '5000' } });
 
   testWorkloads(redis);
   testForms(redis);
   if (!thorough) return;
   testSessionTokens(redis);
+
+  const send = (node: Node, ...command: string[]) => sendOnce(node, 'redis', command, redis.context());
+  testStoredData(
+    redis,
+    ['snapshot', 'rewrite-log'],
+    [
+      [
+        /the filler key stray is 1 at n1, but should be absent/,
+        async (primary) => {
+          await send(primary, 'HSET', 'ballast/0', 'stray', '1');
+          return () => send(primary, 'HDEL', 'ballast/0', 'stray');
+        },
+      ],
+      [
+        /the servers disagree about their keys/,
+        async (primary) => {
+          const replica = redis.nodes.find((node) => node !== primary) as Node;
+          await send(replica, 'CONFIG', 'SET', 'replica-read-only', 'no');
+          await send(replica, 'SET', 'stray', '1');
+          return () =>
+            send(replica, 'DEL', 'stray').then(() =>
+              send(replica, 'CONFIG', 'SET', 'replica-read-only', 'yes'),
+            );
+        },
+      ],
+    ],
+  );
 
   test('a server with a truncated append-only file repairs it and starts', async () => {
     const { node: primary } = await redis.leader();

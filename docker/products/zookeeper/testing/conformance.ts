@@ -7,8 +7,11 @@ import set from '../../../../workloads/set.ts';
 import uniqueIds from '../../../../workloads/unique-ids.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import { testForms } from '../../testing/forms.ts';
+import { testStoredData } from '../../testing/stored-data.ts';
 import { testSessionTokens } from '../../testing/sessions.ts';
 import { testWatches } from '../../testing/watches.ts';
+import { setData } from '../requests.ts';
+import { Session } from '../session.ts';
 import system from '../system.ts';
 
 /**
@@ -17,10 +20,26 @@ import system from '../system.ts';
  * @param thorough Whether to include the tests that do not depend on the runtime.
  */
 export function zookeeperConformance(runtime: Runtime, { thorough }: { readonly thorough: boolean }): void {
-  const zookeeper = testCluster(system, runtime);
+  const zookeeper = testCluster(system, runtime, { options: { ballast: '1000' } });
   if (thorough) testForms(zookeeper);
   if (thorough) testWatches(zookeeper, 'coalesced');
   if (thorough) testSessionTokens(zookeeper, { reads: 'local' });
+  testStoredData(
+    zookeeper,
+    ['bulk-change', 'bulk-change', 'bulk-change'],
+    [
+      [
+        /the filler key ballast-10000007 is 0 at n1, but should be 3007/,
+        async (leader) => {
+          const session = await Session.open(leader.address('client'), 10_000);
+          const set = (data: string) =>
+            setData(session, '/ballast0/ballast-10000007', data, -1, zookeeper.context().signal);
+          await set('0');
+          return () => set('3007').then(() => session.close());
+        },
+      ],
+    ],
+  );
 
   test('each data type works through several nodes', async () => {
     const [one, other] = await Promise.all([
