@@ -43,12 +43,16 @@ const FORMS = [
   'abort',
 ];
 
+const WATCH_FORMS = ['several-keys', 'shared-connection', 'small-batches'];
+
 /** Returns the names of the forms. See {@link System.forms}. */
 export const forms = ({ topology }: Settings['options'], workload: string): readonly string[] =>
   Object.hasOwn(COLLECTION_OF, workload)
     ? // A router sends a range of a hashed key to every shard, so the read would not be that of a single document.
       [...FORMS, ...Object.keys(INDEXES)].filter((name) => name !== 'key-range' || topology !== 'sharded')
-    : [];
+    : workload === 'watch'
+      ? WATCH_FORMS
+      : [];
 
 /** A change to a document, which is created if it does not exist. */
 export type Change = readonly [kind: 'set' | 'add' | 'append', value: number];

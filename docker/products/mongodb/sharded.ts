@@ -12,7 +12,7 @@ import {
   serverPaths,
   version,
 } from './server.ts';
-import { prepareCollection } from './stored-data.ts';
+import { amidBulkChanges, ballast, prepareCollection, verifyShards, VERSIONS } from './stored-data.ts';
 
 const [CONFIG_SERVER, ROUTER] = ['config', 'router'];
 /** The smallest cluster consists of the config server, the router and two shards. */
@@ -46,7 +46,7 @@ export const sharded = defineSystem({
   limits: { silence: 'any' },
   readySeconds: 60,
   ports: { client: 27017 },
-  options,
+  options: { ...options, ballast: { ...ballast, variations: ['0', '2000'] } },
   packages,
   serves: ({ name }) => name === ROUTER,
   recipe(self, members, settings) {
@@ -82,10 +82,11 @@ export const sharded = defineSystem({
     const run = (command: Document) => commandOnce(router, command, context, MAINTENANCE_TIMEOUT_MS);
     for (const shard of shards) await run({ addShard: `${shard.name}/${hostOf(shard)}`, name: shard.name });
     await run({ enableSharding: DATABASE });
-    for (const name of COLLECTIONS)
+    for (const name of [...COLLECTIONS, VERSIONS])
       await run({ shardCollection: `${DATABASE}.${name}`, key: { _id: 'hashed' } });
     await prepareCollection(router, context, workload);
   },
+  verify: ([, router], context, workload) => verifyShards(router as Node, context, workload),
   roles: {
     names: [CONFIG_SERVER, ROUTER, 'shard'],
     of: async ({ name }) => name.replace(/\d+$/, ''),
@@ -130,7 +131,9 @@ function moveChunk(at: Node, context: SystemContext): Promise<string> {
       const from = await owner();
       const to = nextShard(cluster.shards, from);
       // With a hashed shard key, `find` takes the original value rather than its hash.
-      await client.db('admin').command({ moveChunk: `${DATABASE}.${name}`, find, to });
+      await amidBulkChanges(client, context, () =>
+        client.db('admin').command({ moveChunk: `${DATABASE}.${name}`, find, to }),
+      );
       if ((await owner()) !== to) throw new Error(`the router does not send ${String(find._id)} to ${to}`);
       return `the chunk with ${String(find._id)} has moved from ${from} to ${to}`;
     }

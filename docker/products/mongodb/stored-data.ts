@@ -7,6 +7,7 @@ import {
   type SystemOption,
   Violation,
 } from 'labrys';
+import { namesOf, requireAgreement } from '../agreement.ts';
 import {
   amidChanges,
   ballastOption,
@@ -33,7 +34,7 @@ import { COLLECTION_OF, INDEXES, type Stored } from './forms.ts';
 import { MAINTENANCE_TIMEOUT_MS } from './server.ts';
 
 /** The collection that has the version of each slice, and the name of the collection that holds the slice. */
-const VERSIONS = 'ballast_versions';
+export const VERSIONS = 'ballast_versions';
 const MAJORITY = { writeConcern: { w: 'majority' } } as const;
 const TRANSACTION = { ...MAJORITY, readConcern: { level: 'snapshot' }, readPreference: 'primary' } as const;
 /** The indexes that `create-index` builds. Clients change their fields. */
@@ -48,7 +49,7 @@ interface Version {
 /** A swarm uses fewer filler documents than rows, because each of them is a separate entry of a small oplog. */
 export const ballast: SystemOption = {
   ...ballastOption,
-  choices: ['0', '10000', '100000'],
+  choices: ['0', '2000', '10000', '100000'],
   variations: ['0', '10000'],
 };
 
@@ -130,6 +131,17 @@ async function checkBallast(db: Db, session?: ClientSession): Promise<void> {
   );
 }
 
+/** Runs a maintenance command amid bulk changes, and checks the filler documents afterward. */
+export async function amidBulkChanges(
+  client: MongoClient,
+  context: SystemContext,
+  command: () => Promise<unknown>,
+): Promise<void> {
+  const slices = await client.db(DATABASE).collection(VERSIONS).countDocuments();
+  await amidChanges(slices, (slice) => changeSlice(client, slice), context, command);
+  if (slices > 0) await inTransaction(client, checkBallast).catch(ignoreUnlessViolation);
+}
+
 /** The index stays until the next command, so that it takes part in failovers and in the final check. */
 export const createIndex: AdminOperation = {
   about:
@@ -145,14 +157,7 @@ export const createIndex: AdminOperation = {
       const collection = db.collection(used[0]);
       if (await collection.indexExists('added')) await collection.dropIndex('added');
       const keys = seeded(context.time.now() / 1000).pick(ADDED);
-      const slices = await db.collection(VERSIONS).countDocuments();
-      await amidChanges(
-        slices,
-        (slice) => changeSlice(client, slice),
-        context,
-        () => collection.createIndex(keys, { name: 'added' }),
-      );
-      await inTransaction(client, checkBallast).catch(ignoreUnlessViolation);
+      await amidBulkChanges(client, context, () => collection.createIndex(keys, { name: 'added' }));
       if (!(await collection.indexExists('added'))) throw new Error('the index does not exist');
       return `${used[0]} has an index on ${Object.keys(keys).join(', ')}`;
     }),
@@ -171,27 +176,38 @@ export async function verify(
   const hellos = await Promise.all(nodes.map((node) => helloOf(node, context)));
   const primary = nodes.find((_, i) => hellos[i]?.ismaster);
   if (primary === undefined) throw new Error('there is no primary');
-  for (let earlier = ''; ; await context.time.sleep(1000, context.signal)) {
+  await requireAgreement(name, nodes, context, async () => {
     // Once every member has this write, it has all earlier ones.
     await on(primary, (db) => db.collection('markers').insertOne({}, { writeConcern: { w: nodes.length } }));
-    const hashes: string[] = [];
-    for (const node of nodes)
-      hashes.push(
-        await on(node, async (db) => String((await db.command({ dbHash: 1, collections: [name] }))['md5'])),
-      );
-    if (new Set(hashes).size === 1) break;
-    // An operation that timed out long ago may still change the collection, so only a lasting difference counts.
-    const all = hashes.map((hash, i) => `${nodes[i]?.name} has ${hash}`).join(', ');
-    if (all === earlier) throw new Violation(`the members disagree about the hash of ${name}: ${all}`);
-    earlier = all;
-  }
+    const hashOf = async (db: Db) =>
+      `the hash ${String((await db.command({ dbHash: 1, collections: [name] }))['md5'])}`;
+    return await Promise.all(nodes.map((node) => on(node, hashOf)));
+  });
   await on(primary, checkBallast);
-  for (const node of nodes)
-    await on(node, async (db) => {
-      if (!(await db.listCollections({ name }).hasNext())) return;
-      const { valid, errors } = await db.command({ validate: name });
-      if (valid === false)
-        throw new Violation(`validate at ${node.name} found that ${name} is invalid: ${String(errors)}`);
-    });
-  return `${name} on ${nodes.map((node) => node.name).join(', ')}`;
+  for (const node of nodes) await on(node, (db) => validate(db, name, node));
+  return `${name} on ${namesOf(nodes)}`;
+}
+
+/** Checks the filler documents through the router, which also has every shard validate its part of the collection. */
+export async function verifyShards(
+  router: Node,
+  context: SystemContext,
+  workload: string,
+): Promise<string | undefined> {
+  const name = COLLECTION_OF[workload];
+  if (name === undefined) return undefined;
+  await withClient(router, context, MAINTENANCE_TIMEOUT_MS, async (client) => {
+    await checkBallast(client.db(DATABASE));
+    await validate(client.db(DATABASE), name, router);
+  });
+  return `${name} on all shards`;
+}
+
+async function validate(db: Db, name: string, node: Node): Promise<void> {
+  if (!(await db.listCollections({ name }).hasNext())) return;
+  const reply = await db.command({ validate: name });
+  // A router returns the reply of each shard.
+  for (const { valid, errors } of Object.values<Document>(reply['raw'] ?? [reply]))
+    if (valid === false)
+      throw new Violation(`validate at ${node.name} found that ${name} is invalid: ${String(errors)}`);
 }

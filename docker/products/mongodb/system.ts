@@ -1,5 +1,5 @@
 import { defineSystem, type Leader, type Node, type SystemContext, UsageError } from 'labrys';
-import { tokensOption } from '../session-tokens.ts';
+import { tokensOption, weakForSessions } from '../session-tokens.ts';
 import { clients } from './clients.ts';
 import { FIRST_FOLDER, SET } from './config.ts';
 import { commandOnce, type Hello, helloOf, expectedErrors } from './connection.ts';
@@ -35,13 +35,15 @@ export default defineSystem({
   ports: { client: 27017 },
   options: {
     ...options,
+    'write-concern': { ...options['write-concern'], variations: weakForSessions('majority', '1') },
     topology: { ...options.topology, systems: { sharded } },
     'read-concern': {
       about:
         'in the workload sessions, which reads on the client’s node. majority: only data that a majority has; local: the latest data',
       default: 'majority',
       choices: ['majority', 'local'],
-      variations: ['majority', 'majority', 'local'],
+      // If both concerns are weak, nothing is guaranteed.
+      variations: (chosen) => (chosen['write-concern'] === '1' ? [] : ['majority', 'majority', 'local']),
     },
     ballast,
     tokens: tokensOption,
@@ -55,9 +57,11 @@ export default defineSystem({
     return 1;
   },
   swarmWorkloads: (options) =>
-    [...clients, causalSessionsClient, ...(isVersion42({ options }) ? [] : [watchClient])].map(
-      ({ workload }) => workload,
-    ),
+    options['write-concern'] === '1'
+      ? ['sessions']
+      : [...clients, causalSessionsClient, ...(isVersion42({ options }) ? [] : [watchClient])].map(
+          ({ workload }) => workload,
+        ),
   recipe: (self, _, settings) =>
     mongodRecipe(self, settings, ['--replSet', SET], {
       // Make secondaries give up quickly on an isolated primary. As long as they are trying to replicate from it, a new

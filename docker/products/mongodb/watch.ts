@@ -1,11 +1,15 @@
-import { type Call, NotApplied } from 'labrys';
+import { type Call, type ChooseForm, NotApplied } from 'labrys';
 import type { WatchEvent } from 'labrys/workloads/watch';
-import { type Cursor, PositionGone, WAIT_MS, watchClientOn } from '../watch-client.ts';
+import { type Batch, type Cursor, PositionGone, WAIT_MS, watchClientOn } from '../watch-client.ts';
 import { type Db, type Document, type Long, ReplicaSet, timeAfter, type Timestamp } from './connection.ts';
 
 const COLLECTION = 'watched';
 /** The error code for a change stream that cannot resume, because its resume point is no longer in the oplog. */
 const CHANGE_STREAM_HISTORY_LOST = 286;
+/** The prefix of the keys that the form `several-keys` changes too. The workload does not know them. */
+const OTHER_KEY = '~';
+/** How many other change streams use the watcher's connection in the form `shared-connection`. */
+const COMPANIONS = 2;
 
 interface Stored {
   readonly _id: string;
@@ -41,6 +45,13 @@ export const watchClient = watchClientOn<Position>((connection) => {
   return {
     async write(call) {
       const [_id, { value }] = [`${call.key}`, call];
+      if (call.form({ plain: false, 'several-keys': true }))
+        return await members.transaction(async (db, session) => {
+          const [collection, other] = [db.collection<Stored>(COLLECTION), `${OTHER_KEY}${value}`];
+          await collection.insertOne({ _id: other, value }, { session });
+          await collection.replaceOne({ _id }, { value }, { session, upsert: true });
+          await collection.deleteOne({ _id: other }, { session });
+        }, call.signal);
       await onPrimary(
         (db) => db.collection<Stored>(COLLECTION).replaceOne({ _id }, { value }, { upsert: true }),
         call,
@@ -66,7 +77,7 @@ export const watchClient = watchClientOn<Position>((connection) => {
         position: { startAtOperationTime: await timeAfter(atClusterTime) },
       };
     },
-    resume: (position, signal) => onOwn((db) => openStream(db, position, onOwn), signal),
+    resume: (position, signal, form) => onOwn((db) => openStream(db, position, onOwn, form), signal),
     close: () => members.close(),
   };
 });
@@ -74,7 +85,7 @@ export const watchClient = watchClientOn<Position>((connection) => {
 type OnOwn = <T>(act: (db: Db) => Promise<T>, signal: AbortSignal) => Promise<T>;
 
 /** Opens a change stream with raw commands, because the library's change streams would resume on their own. */
-async function openStream(db: Db, from: Position, onOwn: OnOwn): Promise<Cursor<Position>> {
+async function openStream(db: Db, from: Position, onOwn: OnOwn, form: ChooseForm): Promise<Cursor<Position>> {
   const session = db.client.startSession({ causalConsistency: false });
   const run = async (command: Document) => {
     const { cursor } = await db.command(command, { session, promoteLongs: false });
@@ -84,22 +95,39 @@ async function openStream(db: Db, from: Position, onOwn: OnOwn): Promise<Cursor<
       readonly postBatchResumeToken: unknown;
     };
   };
-  let id: Long | undefined;
-  const getMore = async () => {
+  const streams = 1 + form({ plain: 0, 'shared-connection': COMPANIONS });
+  /** A small batch can end within a transaction. The size doubles whenever a batch is full, so that the watcher can catch up. */
+  let batchSize = form({ plain: 100_000, 'small-batches': 1 });
+  const ids: Long[] = [];
+  const getMore = async (): Promise<Batch<Position>> => {
     const pipeline = [{ $changeStream: from }];
-    id ??= (await run({ aggregate: COLLECTION, pipeline, cursor: { batchSize: 0 } })).id;
-    return await run({ getMore: id, collection: COLLECTION, maxTimeMS: WAIT_MS });
+    while (ids.length < streams)
+      ids.push((await run({ aggregate: COLLECTION, pipeline, cursor: { batchSize: 0 } })).id);
+    for (const id of ids.slice(1)) await run({ getMore: id, collection: COLLECTION, maxTimeMS: 1 });
+    for (;;) {
+      const { nextBatch, postBatchResumeToken } = await run({
+        getMore: ids[0],
+        collection: COLLECTION,
+        batchSize,
+        maxTimeMS: WAIT_MS,
+      });
+      if (nextBatch.length === batchSize) batchSize *= 2;
+      const events = nextBatch
+        .filter(({ documentKey }) => !documentKey._id.startsWith(OTHER_KEY))
+        .map(eventOf);
+      if (events.length > 0 || nextBatch.length === 0)
+        return { events, position: { resumeAfter: postBatchResumeToken } };
+    }
   };
   return {
     async next(_, signal) {
-      const { nextBatch, postBatchResumeToken } = await onOwn(getMore, signal).catch((error: Error) => {
+      return await onOwn(getMore, signal).catch((error: Error) => {
         const isGone = (error.cause as { code?: unknown } | undefined)?.code === CHANGE_STREAM_HISTORY_LOST;
         throw isGone ? new PositionGone(error.message) : error;
       });
-      return { events: nextBatch.map(eventOf), position: { resumeAfter: postBatchResumeToken } };
     },
     close() {
-      const killed = id && run({ killCursors: COLLECTION, cursors: [id] });
+      const killed = ids.length > 0 ? run({ killCursors: COLLECTION, cursors: ids }) : undefined;
       // Ignore any error from `killCursors`, because a server that is down has no cursors to kill.
       void Promise.allSettled([killed]).then(() => session.endSession());
     },
