@@ -1,5 +1,6 @@
 /** Varies and checks the workload's table in MySQL and MariaDB. */
 import { type Node, type Settings, type SystemContext, type SystemOption, Violation } from 'labrys';
+import { namesOf, requireAgreement } from './agreement.ts';
 import { ballastOption } from './ballast.ts';
 import { GENERATED_COLUMNS } from './mysql-forms.ts';
 import { ballastStatements, checkBallast } from './sql-ballast.ts';
@@ -22,6 +23,12 @@ export const schemaOptions: Readonly<Record<string, SystemOption>> = {
     choices: ['none', 'triggers'],
     variations: ['none', 'none', 'triggers'],
   },
+  covering: {
+    about: 'on: a unique index includes the values, so every write changes it, and reads may use it',
+    default: 'off',
+    choices: ['off', 'on'],
+    variations: ['off', 'off', 'on'],
+  },
   'row-format': {
     about: 'how InnoDB stores the rows of the workload’s table',
     default: 'dynamic',
@@ -43,6 +50,12 @@ const hashOf = (table: WorkloadTable, prefix = ''): string =>
     .map((column) => prefix + column)
     .join(', ')}))`;
 
+/** Returns all columns of a table, for the definition of an index. An index can hold only the beginning of a list. */
+export const indexedColumnsOf = (table: WorkloadTable): string =>
+  columnsOf(table)
+    .join(', ')
+    .replace(/elements$/, '$&(100)');
+
 /** Returns the statements that adapt the workload's table to the options and the forms of a test. */
 export function variedSchema(workload: string, settings: Settings): readonly string[] {
   const table = tableOf(workload);
@@ -52,8 +65,9 @@ export function variedSchema(workload: string, settings: Settings): readonly str
   const { options, forms = [] } = settings;
   const { partitions, constraints, 'row-format': format = 'dynamic' } = options;
   const log = (prefix: string, change: number): string => `(${hashOf(table, prefix)}, ${change})`;
+  // Galera's servers run without accounts, and then replicate a trigger only if it names its definer.
   const trigger = (event: string, rows: string): string =>
-    `CREATE TRIGGER audit_${event} AFTER ${event} ON ${name} FOR EACH ROW
+    `CREATE DEFINER = root@localhost TRIGGER audit_${event} AFTER ${event} ON ${name} FOR EACH ROW
       IF ${event === 'DELETE' ? 'OLD' : 'NEW'}.${key} NOT LIKE 'ballast-%' THEN INSERT INTO audit (hash, amount) VALUES ${rows}; END IF`;
   return [
     ...(format === 'dynamic' ? [] : [`ALTER TABLE ${name} ROW_FORMAT = ${format}`]),
@@ -67,6 +81,9 @@ export function variedSchema(workload: string, settings: Settings): readonly str
         : [],
     ),
     ...ballast,
+    ...(options['covering'] === 'on'
+      ? [`CREATE UNIQUE INDEX covering ON ${name} (${indexedColumnsOf(table)})`]
+      : []),
     ...(constraints === 'triggers'
       ? [
           'CREATE TABLE audit (id bigint PRIMARY KEY AUTO_INCREMENT, hash bigint, amount int)',
@@ -132,7 +149,7 @@ export const verifierOf =
   async (nodes: readonly Node[], context: SystemContext, workload: string): Promise<string | undefined> => {
     const table = tableOf(workload);
     if (table === undefined) return undefined;
-    const { time, signal } = context;
+    const { signal } = context;
     using opened = new DisposableStack();
     const queries: Query[] = [];
     for (const node of nodes) {
@@ -144,13 +161,8 @@ export const verifierOf =
       if (messages.some((message) => /corrupt|entries, should be/i.test(message)))
         throw new Violation(`CHECK TABLE ${table.name} at ${node.name} reported: ${messages.join('; ')}`);
     }
-    // An operation that timed out long ago may still change the table, so only a lasting difference counts.
-    for (let earlier = ''; ; await time.sleep(1000, signal)) {
-      const digests: string[] = [];
-      for (const query of queries) digests.push(await digestOf(query, table));
-      if (new Set(digests).size === 1) return `${table.name} on ${nodes.map(({ name }) => name).join(', ')}`;
-      const all = digests.map((digest, i) => `${nodes[i]?.name} has ${digest}`).join(', ');
-      if (all === earlier) throw new Violation(`the servers disagree about ${table.name}: ${all}`);
-      earlier = all;
-    }
+    await requireAgreement(table.name, nodes, context, () =>
+      Promise.all(queries.map((query) => digestOf(query, table))),
+    );
+    return `${table.name} on ${namesOf(nodes)}`;
   };

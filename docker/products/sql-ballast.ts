@@ -96,6 +96,25 @@ export async function checkBallast(query: Query, table: BallastTable): Promise<v
   requireSlices(name, versions, stored);
 }
 
+/** How many slices {@link countSlices} counts. */
+const COUNTED = 5;
+
+/**
+ * Counts the rows of a few slices, beginning with `first`, and throws a {@link Violation} if the number is wrong. Unlike
+ * {@link checkBallast}, this needs no values, so the server may answer from an index without visiting the rows.
+ */
+export async function countSlices(query: Query, { name, key }: BallastTable, first: number): Promise<void> {
+  const range = `${key} BETWEEN ${keyOf(first * SLICE)} AND ${keyOf((first + COUNTED) * SLICE - 1)}`;
+  const rows = await query(`SELECT version, (SELECT COUNT(*) FROM ${name} WHERE ${range}) AS found
+    FROM ballast_versions WHERE slice BETWEEN ${first} AND ${first + COUNTED - 1}`);
+  const expected = rows.reduce((sum, { version }) => sum + SLICE / strideOf(Number(version)), 0);
+  const found = Number(rows[0]?.['found']);
+  if (found !== expected)
+    throw new Violation(
+      `a count found ${found} filler rows in ${rows.length} slices of ${name}, instead of ${expected}`,
+    );
+}
+
 /** Implements {@link amidChanges} for a table. `command` must not use `session`. */
 export async function amidBulkChanges<T>(
   session: Session,

@@ -13,7 +13,7 @@ import {
   Violation,
 } from 'labrys';
 import { slicesOf } from './ballast.ts';
-import { type BallastTable, changeSlice } from './sql-ballast.ts';
+import { type BallastTable, changeSlice, countSlices } from './sql-ballast.ts';
 import type { Query, Row, SqlDatabase } from './sql-session.ts';
 import { columnsOf, type WorkloadTable } from './sql-variations.ts';
 
@@ -31,6 +31,7 @@ export const COMMON_FORMS = [
   'failed-statement',
   'abort',
   'bulk-change',
+  'bulk-count',
 ];
 
 /**
@@ -96,6 +97,11 @@ export type Execute = (access: Access, values: readonly unknown[]) => Promise<re
 type Context = Pick<Call, 'form' | 'signal'>;
 type Step = Exclude<Statement, string>;
 
+/**
+ * Only one write in this many may be surrounded by further statements, such as savepoints. They make a transaction hold its
+ * locks for longer, and most races need many short transactions.
+ */
+const DETOURS = 5;
 /** PostgreSQL keeps track of 64 subtransactions in memory, and needs other code for any more. */
 const MANY_SAVEPOINTS = 70;
 /** The longest pause of a form, in ms. A transaction that writes pauses only briefly, because others wait for its locks. */
@@ -239,11 +245,13 @@ export class StatementRunner {
     };
     const bulk: Frame = (query, act) =>
       changeSlice(query, dialect.ballastIn(table), this.#random.below(slices)).then(act);
+    const count: Frame = (query, act) => countSlices(query, table, this.#random.below(slices)).then(act);
     return form<Frame | null>({
       plain: null,
       ...Object.fromEntries(beginnings),
       abort: isReadOnly ? undefined : this.#rarely(8, abort),
-      'bulk-change': isReadOnly || slices === 0 ? undefined : this.#rarely(40, bulk),
+      'bulk-change': isReadOnly || slices === 0 ? undefined : this.#rarely(80, bulk),
+      'bulk-count': isReadOnly && slices > 0 ? this.#rarely(4, count) : undefined,
     });
   }
 
@@ -251,7 +259,7 @@ export class StatementRunner {
     const dialect = this.#dialect;
     if (dialect === undefined) return usualOf(access);
     const statement = this.#chooseStatement(access, context, dialect);
-    if (access.kind === 'select') return statement;
+    if (access.kind === 'select' || this.#random.below(DETOURS) > 0) return statement;
     const step = stepOf(statement);
     const after =
       (prelude: Statement): Step =>
@@ -274,14 +282,14 @@ export class StatementRunner {
     };
     const inserts = access.kind === 'insert' || access.kind === 'upsert';
     const preludes = Object.entries(dialect.preludes?.(access) ?? {}).map(
-      ([name, prelude]) => [name, prelude === undefined ? prelude : this.#rarely(2, after(prelude))] as const,
+      ([name, prelude]) => [name, prelude === undefined ? prelude : after(prelude)] as const,
     );
     return context.form<Statement>({
       plain: statement,
-      savepoint: this.#rarely(2, inSavepoints(1)),
-      'many-savepoints': this.#rarely(30, inSavepoints(MANY_SAVEPOINTS)),
-      'rollback-to-savepoint': this.#rarely(2, after(undone)),
-      'failed-statement': inserts ? this.#rarely(3, after(failingInsert(access.table, dialect))) : undefined,
+      savepoint: inSavepoints(1),
+      'many-savepoints': this.#rarely(10, inSavepoints(MANY_SAVEPOINTS)),
+      'rollback-to-savepoint': after(undone),
+      'failed-statement': inserts ? after(failingInsert(access.table, dialect)) : undefined,
       ...Object.fromEntries(preludes),
     });
   }
@@ -309,7 +317,7 @@ export class StatementRunner {
           .slice(0, table.subkey ? 2 : 1)
           .map((one) => `${one} DESC`)
           .join(', ')}`,
-        'repeated-read': dialect.repeatsReads ? this.#rarely(2, repeatedRead(access, context)) : undefined,
+        'repeated-read': dialect.repeatsReads ? this.#rarely(4, repeatedRead(access, context)) : undefined,
         ...own,
       });
     const given = `$${columnsOf(table).length}`;

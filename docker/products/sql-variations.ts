@@ -14,15 +14,17 @@ export const pausesOption: SystemOption = {
     'the longest pause, in ms, that a client makes within a transaction; it pauses after one statement in ten',
   default: '0',
   choices: ['0', '20', '200'],
-  variations: ['0', '20', '20', '200'],
+  variations: ['0', '0', '20', '20', '200'],
 };
 
 /**
  * Returns a function that a client awaits after each statement of a transaction. The function pauses as specified by
- * the `pauses` option.
+ * the `pauses` option, unless `longestMs` is given.
  */
-export function pacerOf({ settings, process, time }: Connection): (signal: AbortSignal) => Promise<void> {
-  const longestMs = Number(settings.options['pauses'] ?? 0);
+export function pacerOf(
+  { settings, process, time }: Connection,
+  longestMs = Number(settings.options['pauses'] ?? 0),
+): (signal: AbortSignal) => Promise<void> {
   const random = seeded(process).fork('pauses');
   return async (signal) => {
     if (longestMs > 0 && random.fraction() < PAUSED_FRACTION)

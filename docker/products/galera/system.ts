@@ -1,5 +1,6 @@
 import { defineSystem, type Node } from 'labrys';
 import { debianVersions } from '../debian-image.ts';
+import { adminOf } from '../mysql-admin.ts';
 import { mysqlForms } from '../mysql-forms.ts';
 import { schemaOptions, variedSchema, verifierOf } from '../mysql-schema.ts';
 import { connectTo, queryOnce } from '../mysql-session.ts';
@@ -8,9 +9,6 @@ import { clients, GALERA, SCHEMA } from './clients.ts';
 import { filesOf, INITIALIZE_SCRIPT, START_SCRIPT } from './start.ts';
 
 const versions = debianVersions('galera', import.meta.dirname, { '10.11.19': 'bookworm', '11.8.9': 'sid' });
-
-/** There is no option for triggers, because a trigger that is created on one of these servers does not fire on the others. */
-const { constraints: _, ...variedOptions } = schemaOptions;
 
 export default defineSystem({
   name: 'galera',
@@ -23,6 +21,11 @@ export default defineSystem({
       about: 'the isolation level, which holds only among transactions on the same server',
       default: 'repeatable-read',
       choices: ['serializable', 'repeatable-read', 'read-committed'],
+      // Whoever asks for a workload with transactions wants to know about a particular level.
+      variations: (_, workload = '') =>
+        ['list-append', 'predicates', 'bank'].includes(workload)
+          ? []
+          : ['repeatable-read', 'repeatable-read', 'read-committed', 'serializable'],
     },
     'sync-wait': {
       about:
@@ -31,7 +34,7 @@ export default defineSystem({
       choices: ['0', '1', '3', '7'],
     },
     version: versions.option,
-    ...variedOptions,
+    ...schemaOptions,
   },
   packages: () => ['mysql2@3'],
   recipe: (self, members, settings) => ({
@@ -61,9 +64,12 @@ export default defineSystem({
       await session.query(statement, [], signal);
     session.close();
   },
+  admin: adminOf(GALERA, { atLeader: false }),
   verify: verifierOf((node, { signal }) => connectTo(GALERA, node, { options: {} }, signal)),
   clients,
   forms: mysqlForms,
+  promises: ({ isolation }, workload) =>
+    workload === 'list-append' && isolation === 'read-committed' ? [isolation] : [],
   // A swarm uses only these workloads, because Galera is expected to fail the others. Transactions on different servers
   // are not serializable at any isolation level, and the queue is not FIFO.
   swarmWorkloads: ({ isolation }) => [
@@ -71,6 +77,6 @@ export default defineSystem({
     'set',
     'counter',
     'unique-ids',
-    ...(isolation === 'read-committed' ? [] : ['bank']),
+    isolation === 'read-committed' ? 'list-append' : 'bank',
   ],
 });

@@ -1,9 +1,9 @@
 import { defineSystem, type Node, type SystemContext } from 'labrys';
 import { eventually, leadersAmong } from '../http-api.ts';
+import { adminOf } from '../mysql-admin.ts';
 import { mysqlForms } from '../mysql-forms.ts';
 import { schemaOptions, variedSchema, verifierOf } from '../mysql-schema.ts';
 import { connectTo, queryOnce } from '../mysql-session.ts';
-import { admin } from './admin.ts';
 import { ADMIN, clients, SCHEMA } from './clients.ts';
 import { commandsOf, filesOf, versions } from './start.ts';
 
@@ -110,7 +110,9 @@ export default defineSystem({
     context.settings.options['mode'] === 'single-primary'
       ? await leadersAmong(nodes, async (node) => (await memberAt(node, context)).role === 'PRIMARY')
       : [],
-  admin,
+  // With several primaries, the commands are skipped, because Group Replication cannot alter a table on one server while
+  // clients write to it on another.
+  admin: adminOf(ADMIN, { atLeader: true }),
   rarePaths: {
     'a server recovered from a crash': /Starting (XA )?crash recovery/,
     'the group removed a member': /Members removed from the group/,

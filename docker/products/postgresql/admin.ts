@@ -5,9 +5,9 @@ import type { Query, Session } from '../sql-session.ts';
 import { tablesInUse, type WorkloadTable } from '../sql-variations.ts';
 import { connectTo } from './connection.ts';
 import { ballastIn, majorVersionOf } from './forms.ts';
-import { enabledIndexes, type KeyIndex, possibleIndexes } from './indexes.ts';
+import { type KeyIndex, possibleIndexes } from './indexes.ts';
 import { leavesOf } from './schema.ts';
-import { checkTable } from './verify.ts';
+import { checkIndex, checkTable } from './verify.ts';
 
 /**
  * How long a non-blocking maintenance command is run repeatedly, in ms. A single execution is not enough, because only
@@ -32,7 +32,7 @@ interface Execution {
   readonly random: Random;
   readonly context: SystemContext;
   /** Compares an index of the leaf with its rows. */
-  readonly check: (index: readonly [string, KeyIndex]) => Promise<void>;
+  readonly check: (name: string, index: readonly [string, KeyIndex]) => Promise<void>;
 }
 
 interface TableCommand {
@@ -73,12 +73,12 @@ export const admin: Readonly<Record<string, AdminOperation>> = {
         finds: (key, given) => `${key} = ${given}`,
       };
       const other = random.pick(possibleIndexes(settings.options, majorVersionOf(settings)));
-      const index = random.fraction() < 0.4 ? other : (['by a new B-tree', onKey] as const);
+      const index = random.fraction() < 0.25 ? other : (['by a new B-tree', onKey] as const);
       await query('DROP INDEX CONCURRENTLY IF EXISTS added');
       await query(
         `CREATE INDEX CONCURRENTLY added ON ${leaf} USING ${index[1].definition(`${table.key}::text`)}`,
       );
-      await check(index);
+      await check('added', index);
       await query('DROP INDEX CONCURRENTLY added');
     },
     isOnline: true,
@@ -104,14 +104,20 @@ export const admin: Readonly<Record<string, AdminOperation>> = {
   }),
   'alter-table': onTables({
     about:
-      'add a column and a constraint to the workload’s table, validate the constraint, and drop both again',
-    async run({ query, table: { name } }) {
+      'add a column and a constraint to the workload’s table, validate the constraint, and drop both again; also detach and attach a partition',
+    async run({ query, leaf, table: { name }, context: { settings } }) {
       await query(`ALTER TABLE ${name} ADD IF NOT EXISTS added int DEFAULT 1`);
       await query(
         `ALTER TABLE ${name} DROP CONSTRAINT IF EXISTS is_one, ADD CONSTRAINT is_one CHECK (added = 1) NOT VALID`,
       );
       await query(`ALTER TABLE ${name} VALIDATE CONSTRAINT is_one`);
       await query(`ALTER TABLE ${name} DROP added`);
+      // A partition cannot be detached while child rows refer to it.
+      if (leaf === name || settings.options['constraints'] === 'foreign-keys') return;
+      const [bounds] = await query(ofTable('pg_get_expr(relpartbound, oid)')(leaf));
+      // Statements that are sent together form one transaction.
+      await query(`ALTER TABLE ${name} DETACH PARTITION ${leaf};
+        ALTER TABLE ${name} ATTACH PARTITION ${leaf} ${String(bounds?.['state'])}`);
     },
     probe: ['its highest column number', ofTable('relnatts')],
   }),
@@ -142,17 +148,17 @@ function onTables({ about, run, probe, isOnline }: TableCommand): AdminOperation
       const effects: string[] = [];
       for (const table of await tablesInUse(query)) {
         const leaves = random.shuffle(await leavesOf(query, table));
-        const check = (indexes: readonly (readonly [string, KeyIndex])[], leaf?: string): Promise<void> =>
-          checkTable(session, table, indexes, { ...context, signal: checked.signal }, leaf).catch(
-            ignoreUnlessViolation,
-          );
         const first = leaves[0] as string;
         const stateOf = async (): Promise<unknown> => probe && (await query(probe[1](first)))[0]?.['state'];
         await dropInvalidIndexes(query);
         const before = await stateOf();
         const runOn = (turn: number): Promise<unknown> => {
           const leaf = leaves[turn % leaves.length] as string;
-          return run({ query, leaf, table, random, context, check: (index) => check([index], leaf) });
+          const check: Execution['check'] = (name, index) =>
+            checkIndex(session, { ...table, name: leaf }, name, index, checked.signal).catch(
+              ignoreUnlessViolation,
+            );
+          return run({ query, leaf, table, random, context, check });
         };
         const end = time.now() + REPEAT_MS * 1e6;
         await amidBulkChanges(other, ballastIn(table, settings), context, async () => {
@@ -170,7 +176,10 @@ function onTables({ about, run, probe, isOnline }: TableCommand): AdminOperation
         else if (after !== before)
           effects.push(`${first}: ${probe[0]} changed from ${String(before)} to ${String(after)}`);
         // The next command might repair any damage, so look for it now.
-        if (probe) await check(enabledIndexes(settings, majorVersionOf(settings)));
+        if (probe)
+          await checkTable(session, table, { ...context, signal: checked.signal }, random).catch(
+            ignoreUnlessViolation,
+          );
       }
       if (effects.length === 0) throw new Error(`no table has changed ${probe?.[0]}`);
       return effects.join('; ');

@@ -1,4 +1,4 @@
-import { randomUUID } from 'node:crypto';
+import { hash, randomUUID } from 'node:crypto';
 import { Socket } from 'node:net';
 import type { Client, QueryResult } from 'pg';
 import { type Account, NotApplied, parseAddress } from 'labrys';
@@ -35,6 +35,8 @@ interface SessionOptions {
   /** The database to use if there is no account. The default is `postgres`. */
   readonly database?: string;
   readonly connectMs?: number;
+  /** Whether each statement with parameters is prepared once, and then reused. */
+  readonly reusesStatements?: boolean;
   /**
    * If this function is given, transactions use two-phase commit. The session calls and awaits the function after
    * preparing a transaction and before committing it.
@@ -51,7 +53,13 @@ export async function connectTo(
   address: string,
   isolation: Isolation,
   signal: AbortSignal,
-  { account, database = 'postgres', connectMs = CONNECT_MS, whilePrepared }: SessionOptions = {},
+  {
+    account,
+    database = 'postgres',
+    connectMs = CONNECT_MS,
+    reusesStatements,
+    whilePrepared,
+  }: SessionOptions = {},
 ): Promise<Session> {
   signal.throwIfAborted();
   const PgClient = await clientClass();
@@ -78,10 +86,11 @@ export async function connectTo(
       return socket.destroyed;
     },
     async query(text, values = []) {
+      const name = reusesStatements && values.length > 0 ? hash('sha1', text) : undefined;
       // If the text has several statements, the library returns a result for each.
-      const [{ rows, fields, rowCount }] = [await client.query<Row>(text, [...values])].flat().slice(-1) as [
-        QueryResult<Row>,
-      ];
+      const [{ rows, fields, rowCount }] = [await client.query<Row>({ name, text, values: [...values] })]
+        .flat()
+        .slice(-1) as [QueryResult<Row>];
       // For a statement without a result set, return one row for each row that the statement changed.
       return fields.length > 0 ? rows : Array.from({ length: rowCount ?? 0 }, () => ({}));
     },

@@ -3,6 +3,9 @@ import type { Query, Row, Session, SqlDatabase } from '../sql-session.ts';
 import { pacerOf } from '../sql-variations.ts';
 import { connectTo, type Isolation } from './connection.ts';
 
+/** The longest time for which a transaction stays prepared, in ms, as if it were waiting for another participant. */
+const PREPARED_MS = 200;
+
 /**
  * Holds one client process's sessions, one per server. A session is opened when it is first needed, and reopened if it
  * has been closed.
@@ -28,7 +31,7 @@ export class Database implements SqlDatabase {
   ) {
     this.#connection = connection;
     this.#hasFailover = hasFailover;
-    this.#pace = pacerOf(connection);
+    this.#pace = pacerOf(connection, PREPARED_MS);
     if (!hasFailover) [this.#primaryNode] = connection.nodes;
     this.#isolation =
       isolation ??
@@ -106,6 +109,7 @@ export class Database implements SqlDatabase {
     const { settings } = this.#connection;
     const session = await connectTo(address, isolation, signal, {
       account: settings.account,
+      reusesStatements: settings.options['plans'] === 'generic',
       // Use two-phase commit only on the primary, because a standby cannot prepare transactions. The pause between the
       // phases must not use `signal`, which belongs to the operation that opened the session and not to later
       // operations.

@@ -36,9 +36,15 @@ const OWN_FORMS = [
   'deferrable',
 ];
 
+const WATCH_FORMS = ['several-keys', 'rollback-to-savepoint', 'back-pressure'];
+
 /** Returns the names of the forms. See {@link System.forms}. */
 export const forms = (options: Settings['options'], workload: string): readonly string[] =>
-  tableOf(workload) ? [...COMMON_FORMS, ...OWN_FORMS, ...possibleIndexes(options).map(([name]) => name)] : [];
+  workload === 'watch' && options['subscriber'] !== 'postgres'
+    ? WATCH_FORMS
+    : tableOf(workload)
+      ? [...COMMON_FORMS, ...OWN_FORMS, ...possibleIndexes(options).map(([name]) => name)]
+      : [];
 
 /** Maps the settings of each run to the major version of its servers, which `setup` finds out. */
 export const majorVersions = new WeakMap<Settings, number>();

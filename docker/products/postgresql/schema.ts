@@ -162,6 +162,10 @@ export async function createSchema(
       ? [`CREATE INDEX ON ${name} (${key}) INCLUDE (${columnsOf(table).slice(1).join(', ')})`]
       : []),
     ...constraintsOf(table, leaves, settings),
+    // A page is pruned as soon as it is fuller than this, in percent.
+    ...(options['thresholds'] === 'small'
+      ? leaves.map((leaf) => `ALTER TABLE ${leaf} SET (fillfactor = 30)`)
+      : []),
   ]);
   if (isSubscribed) await subscribe(query, primary, table, leaves, context);
 }
@@ -185,7 +189,7 @@ async function subscribe(
     ...untimed(`DATABASE ${SUBSCRIBER}`),
     ...(version >= 13 ? ["ALTER ROLE sender SET logical_decoding_work_mem = '64kB'"] : []),
     // If changes are published under the name of a partitioned table, the subscriber has to find the partitions itself.
-    isStreaming && version >= 13
+    isStreaming && version >= 14
       ? `CREATE PUBLICATION copied FOR TABLE markers, ${table.name} WITH (publish_via_partition_root = true)`
       : `CREATE PUBLICATION copied FOR TABLE markers, ${leaves.join(', ')}`,
     // A subscription cannot create its slot itself if the publisher is the same server.

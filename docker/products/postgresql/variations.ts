@@ -16,6 +16,7 @@ const PLANS: Readonly<Record<string, ServerSettings>> = {
   index: { enable_seqscan: 'off', enable_bitmapscan: 'off' },
   bitmap: BITMAP,
   sequential: { enable_indexscan: 'off', enable_indexonlyscan: 'off', enable_bitmapscan: 'off' },
+  generic: { plan_cache_mode: 'force_generic_plan' },
   parallel: {
     ...BITMAP,
     parallel_setup_cost: '0',
@@ -63,7 +64,8 @@ export const variedOptions: Readonly<Record<string, SystemOption>> = {
     variations: ['default', 'small'],
   },
   plans: {
-    about: 'the kind of scan that the planner must prefer. parallel: bitmap scans by parallel workers',
+    about:
+      'the kind of scan that the planner must prefer. generic: clients prepare their statements, and the server reuses their plans; parallel: bitmap scans by parallel workers',
     default: 'default',
     choices: Object.keys(PLANS),
     // Exclude sequential scans if the `ballast` option adds filler rows, because a scan would then exceed an
@@ -101,7 +103,7 @@ export const variedOptions: Readonly<Record<string, SystemOption>> = {
     about: 'on: transactions of several statements end with PREPARE TRANSACTION and COMMIT PREPARED',
     default: 'off',
     choices: ['off', 'on'],
-    variations: ['off', 'off', 'on'],
+    variations: ['off', 'off', 'off', 'on', 'on'],
   },
 };
 

@@ -1,5 +1,5 @@
 /** Checks that every way of reading the workload's table gives the same result, and that its storage is intact. */
-import { type Node, type Settings, type SystemContext, Violation } from 'labrys';
+import { type Node, type Random, type Settings, type SystemContext, Violation } from 'labrys';
 import { checkBallast } from '../sql-ballast.ts';
 import type { Query, Session } from '../sql-session.ts';
 import { tableOf, type WorkloadTable } from '../sql-variations.ts';
@@ -45,79 +45,135 @@ async function digestOf(
   return `${String(row?.['count'])} rows with the checksum ${String(row?.['sum'])}`;
 }
 
+type NamedIndex = readonly [form: string, index: KeyIndex];
+
+/** A way to read all rows of a table: its name, the table expression, the planner's kinds of scan, and parallel workers. */
+type Scan = readonly [way: string, from: string, kinds: readonly string[], workers?: number];
+
+function scansOf({ name, key }: WorkloadTable): readonly Scan[] {
+  const inOrder = `${name} WHERE ${key} >= ''`;
+  return [
+    ['a parallel scan', name, ['seqscan'], 1],
+    ['a parallel index scan', inOrder, ['indexscan', 'indexonlyscan'], 1],
+    [
+      'a backward index scan',
+      `(SELECT * FROM ${inOrder} ORDER BY ${key} DESC OFFSET 0) AS found`,
+      ['indexscan'],
+    ],
+    ['a bitmap scan', inOrder, ['bitmapscan'], 1],
+  ];
+}
+
+function inSnapshot(
+  session: Session,
+  signal: AbortSignal,
+  act: (query: Query) => Promise<void>,
+): Promise<void> {
+  return session.transaction(async (query) => {
+    await query(
+      'SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SET LOCAL idle_in_transaction_session_timeout = 10000',
+    );
+    await prefer(query, ['seqscan']);
+    await act(query);
+  }, signal);
+}
+
 /**
  * Checks a table in one snapshot, so clients may go on changing it. Throws a {@link Violation} if the filler rows are
  * wrong, if an index disagrees with a sequential scan, or if `amcheck` finds damage.
  *
- * @param indexes the indexes to compare in addition to the primary key
- * @param leaf if given, only `indexes` and `amcheck` are checked, and only in this table or partition
+ * @param random if given, only one kind of scan and one additional index are compared with the table. During the load, the
+ * check must be short, because its snapshot keeps dead rows from being removed.
  */
-export async function checkTable(
+export function checkTable(
   session: Session,
   table: WorkloadTable,
-  indexes: readonly (readonly [string, KeyIndex])[],
   { settings, signal }: SystemContext,
-  leaf?: string,
+  random?: Random,
 ): Promise<void> {
-  const { key } = table;
-  const name = leaf ?? table.name;
-  await session.transaction(async (query) => {
-    await query('SET TRANSACTION ISOLATION LEVEL REPEATABLE READ');
-    await query('SET LOCAL idle_in_transaction_session_timeout = 10000');
-    await prefer(query, ['seqscan']);
-    if (leaf === undefined) await checkBallast(query, ballastIn(table, settings));
-    const sampleOf = (test: string, count: number): string =>
-      `(SELECT ${key} AS key FROM ${name} WHERE ${key} ${test} GROUP BY 1 ORDER BY random() LIMIT ${count})`;
-    const sample = await query(
-      `${sampleOf("NOT LIKE 'ballast-%'", SAMPLE.keys)} UNION ALL ${sampleOf("LIKE 'ballast-%00'", SAMPLE.filler)}`,
+  const some = <T>(all: readonly T[]): readonly T[] => random?.shuffle(all).slice(0, 1) ?? all;
+  return inSnapshot(session, signal, async (query) => {
+    await checkBallast(query, ballastIn(table, settings));
+    await compareWays(
+      query,
+      table,
+      some(scansOf(table)),
+      some(enabledIndexes(settings, majorVersionOf(settings))),
     );
-    const keys = [sample.map((row) => row['key'])];
-    const ofAll = await digestOf(query, table, name);
-    const ofSample = await digestOf(query, table, `${name} WHERE ${key} = ANY ($1)`, keys);
-    const compare = async (way: string, from: string, isSample = false): Promise<void> => {
-      const [found, expected] = [
-        await digestOf(query, table, from, isSample ? keys : []),
-        isSample ? ofSample : ofAll,
-      ];
-      if (found !== expected)
-        throw new Violation(
-          `in one snapshot of ${name}, ${way} found ${found}, but a sequential scan found ${expected}`,
-        );
-    };
-    const inOrder = `${name} WHERE ${key} >= ''`;
-    const scans = [
-      ['a parallel scan', name, ['seqscan'], 1],
-      ['a parallel index scan', inOrder, ['indexscan', 'indexonlyscan'], 1],
-      [
-        'a backward index scan',
-        `(SELECT * FROM ${inOrder} ORDER BY ${key} DESC OFFSET 0) AS found`,
-        ['indexscan'],
-        0,
-      ],
-      ['a bitmap scan', inOrder, ['bitmapscan'], 1],
-    ] as const;
-    for (const [way, from, kinds, workers] of leaf === undefined ? scans : []) {
-      await prefer(query, kinds, workers);
-      await compare(way, from);
-    }
-    for (const [form, index] of indexes) {
-      const all = index.findsAll?.(`${key}::text`);
-      for (const scan of all === undefined ? [] : ['bitmapscan', 'indexscan']) {
-        await prefer(query, [scan]);
-        await compare(`a scan ${form}`, `${name} WHERE ${all}`);
-      }
-      await prefer(query, ['indexscan', 'bitmapscan']);
-      const lookUp = `SELECT * FROM ${name} WHERE ${conditionOf(index, key, 'wanted')} OFFSET 0`;
-      await compare(
-        `a search ${form}`,
-        `unnest($1::text[]) AS given (wanted), LATERAL (${lookUp}) AS found`,
-        true,
-      );
-    }
     await prefer(query, SCANS);
-    if (leaf === undefined) await checkConstraints(query, table);
-    await runAmcheck(query, { ...table, name }, settings);
-  }, signal);
+    await checkConstraints(query, table);
+    await runAmcheck(query, table, settings);
+  });
+}
+
+/**
+ * Throws a {@link Violation} if the index `name` disagrees with its table, which must have no partitions. If possible,
+ * `amcheck` looks for every row in the index.
+ */
+export function checkIndex(
+  session: Session,
+  table: WorkloadTable,
+  name: string,
+  index: NamedIndex,
+  signal: AbortSignal,
+): Promise<void> {
+  return inSnapshot(session, signal, async (query) => {
+    if (index[1].definition(table.key).startsWith('btree') && (await hasAmcheck(query)))
+      await query(`SELECT bt_index_check('${name}', true)`);
+    else await compareWays(query, table, [], [index]);
+  });
+}
+
+/** Compares scans and indexes with a sequential scan, which the planner must prefer at first. */
+async function compareWays(
+  query: Query,
+  table: WorkloadTable,
+  scans: readonly Scan[],
+  indexes: readonly NamedIndex[],
+): Promise<void> {
+  const { name, key } = table;
+  const differs = (way: string, found: string, expected: string): Violation =>
+    new Violation(
+      `in one snapshot of ${name}, ${way} found ${found}, but a sequential scan found ${expected}`,
+    );
+  const ofAll = await digestOf(query, table);
+  const ofIndexes = indexes.flatMap(([form, { findsAll }]) =>
+    findsAll
+      ? ['bitmapscan', 'indexscan'].map((kind): Scan => [
+          `a scan ${form}`,
+          `${name} WHERE ${findsAll(`${key}::text`)}`,
+          [kind],
+        ])
+      : [],
+  );
+  for (const [way, from, kinds, workers] of [...scans, ...ofIndexes]) {
+    await prefer(query, kinds, workers);
+    const found = await digestOf(query, table, from);
+    if (found !== ofAll) throw differs(way, found, ofAll);
+    // A count needs no values, so it may rely on the visibility map instead of visiting the rows.
+    const count = Number((await query(`SELECT count(*) FROM ${from}`))[0]?.['count']);
+    if (count !== Number.parseInt(ofAll)) throw differs(way, `${count} rows`, ofAll);
+  }
+  if (indexes.length === 0) return;
+  await prefer(query, ['seqscan']);
+  const sampleOf = (test: string, count: number): string =>
+    `(SELECT ${key} AS key FROM ${name} WHERE ${key} ${test} GROUP BY 1 ORDER BY random() LIMIT ${count})`;
+  const sample = await query(
+    `${sampleOf("NOT LIKE 'ballast-%'", SAMPLE.keys)} UNION ALL ${sampleOf("LIKE 'ballast-%00'", SAMPLE.filler)}`,
+  );
+  const keys = [sample.map((row) => row['key'])];
+  const ofSample = await digestOf(query, table, `${name} WHERE ${key} IN (SELECT unnest($1::text[]))`, keys);
+  await prefer(query, ['indexscan', 'bitmapscan']);
+  for (const [form, index] of indexes) {
+    const lookUp = `SELECT * FROM ${name} WHERE ${conditionOf(index, key, 'wanted')} OFFSET 0`;
+    const found = await digestOf(
+      query,
+      table,
+      `unnest($1::text[]) AS given (wanted), LATERAL (${lookUp}) AS found`,
+      keys,
+    );
+    if (found !== ofSample) throw differs(`a search ${form}`, found, ofSample);
+  }
 }
 
 /** Checks what the triggers and the foreign keys of the option `constraints` have done. */
@@ -143,9 +199,12 @@ async function checkConstraints(query: Query, table: WorkloadTable): Promise<voi
   }
 }
 
+const hasAmcheck = async (query: Query): Promise<boolean> =>
+  (await query("SELECT 1 FROM pg_extension WHERE extname = 'amcheck'")).length > 0;
+
 /** Runs the checks of `amcheck` that do not block writers. The check of an index reports damage as an error. */
 async function runAmcheck(query: Query, table: WorkloadTable, settings: Settings): Promise<void> {
-  if ((await query("SELECT 1 FROM pg_extension WHERE extname = 'amcheck'")).length === 0) return;
+  if (!(await hasAmcheck(query))) return;
   for (const leaf of await leavesOf(query, table)) {
     const indexes = await query(`SELECT indexrelid FROM pg_index JOIN pg_class ON pg_class.oid = indexrelid
       WHERE indrelid = '${leaf}'::regclass AND indisvalid AND indisready AND relam = (SELECT oid FROM pg_am WHERE amname = 'btree')`);
@@ -168,7 +227,6 @@ export async function verify(
   const table = tableOf(workload);
   if (table === undefined) return undefined;
   const { settings, time, signal } = context;
-  const indexes = enabledIndexes(settings, majorVersionOf(settings));
   using opened = new DisposableStack();
   const open = async (node: Node, database?: string): Promise<Session> =>
     opened.adopt(
@@ -181,7 +239,7 @@ export async function verify(
       session.query(sql, values, signal);
   const [first, ...standbys] = nodes as readonly [Node, ...Node[]];
   const primary = await open(first);
-  await checkTable(primary, table, indexes, context);
+  await checkTable(primary, table, context);
 
   /** Returns false if the copy does not catch up. An operation that timed out long ago may still change the primary. */
   const compareWith = async (copy: Session, what: string): Promise<boolean> => {
@@ -209,7 +267,7 @@ export async function verify(
     const standby = await open(node);
     // A standby cannot catch up if the primary has removed the WAL that it needs.
     if (!(await compareWith(standby, `the standby ${node.name}`))) continue;
-    await checkTable(standby, table, indexes, context);
+    await checkTable(standby, table, context);
     checked.push(node.name);
   }
   if ((settings.options['subscription'] ?? 'off') !== 'off') {

@@ -2,7 +2,9 @@
  * The clients for the `watch` workload. Each watcher has its own logical replication slot, which it reads with one of
  * two libraries.
  */
+import { Socket } from 'node:net';
 import {
+  type Call,
   type Client,
   type ClientBinding,
   type Connection,
@@ -31,6 +33,9 @@ const FREE_SLOT =
   'SELECT pg_terminate_backend(active_pid, 1000) FROM pg_replication_slots WHERE slot_name = $1';
 /** The timeout for dropping a replication slot, in ms. */
 const DROP_MS = 2000;
+const DELETE_REGISTER = 'DELETE FROM registers WHERE name = $1';
+/** The prefix of the keys that the form `several-keys` changes too. The workload does not know them. */
+const OTHER_KEY = '~';
 const ACCOUNT = { user: 'postgres', database: 'postgres' };
 
 /**
@@ -67,11 +72,26 @@ export function watchClientOf(options: { readonly hasFailover?: boolean }): Clie
  * WAL records of concurrent updates interleave.
  */
 function keysIn(database: Database): Omit<Client<WatchOps>, 'watch'> {
-  const update = (sql: string, values: readonly unknown[], signal: AbortSignal): Promise<void> =>
-    database.transaction(async (query) => void (await query(sql, values)), signal);
+  const update = (
+    sql: string,
+    values: readonly unknown[],
+    { key, process, form, signal }: Call,
+  ): Promise<void> =>
+    database.transaction(async (query) => {
+      const hasOthers = form({ plain: false, 'several-keys': true });
+      if (hasOthers) await query(WRITE_REGISTER, [`${OTHER_KEY}${process}`, 1]);
+      if (form({ plain: false, 'rollback-to-savepoint': true })) {
+        await query('SAVEPOINT attempt');
+        // No operation writes this value, so the checker notices if a watcher receives it.
+        await query(WRITE_REGISTER, [key, -1]);
+        await query('ROLLBACK TO SAVEPOINT attempt');
+      }
+      await query(sql, values);
+      if (hasOthers) await query(DELETE_REGISTER, [`${OTHER_KEY}${process}`]);
+    }, signal);
   return {
-    write: ({ key, value, signal }) => update(WRITE_REGISTER, [key, value], signal),
-    delete: ({ key, signal }) => update('DELETE FROM registers WHERE name = $1', [key], signal),
+    write: (call) => update(WRITE_REGISTER, [call.key, call.value], call),
+    delete: (call) => update(DELETE_REGISTER, [call.key], call),
     async read({ key, signal }) {
       const [row] = await database.write('SELECT value FROM registers WHERE name = $1', [key], signal);
       return (row?.['value'] ?? null) as number | null;
@@ -112,22 +132,38 @@ const withLogicalReplication = (open: (connection: Connection) => Database): Cli
         const [row] = await database.write(create, [slot], signal);
         return { events: [], position: { slot, lsn: String(row?.['lsn']) } };
       },
-      async resume({ slot, lsn }, signal) {
+      async resume({ slot, lsn }, signal, form) {
         lastSlot = slot;
         const { LogicalReplicationService, PgoutputPlugin } = await import('pg-logical-replication');
         if ((await database.write(FREE_SLOT, [slot], signal)).length === 0)
           throw new PositionGone('the primary does not have the slot');
         const timeoutSeconds = Number(connection.settings.options['status-interval'] ?? 0);
+        const socket = new Socket();
         const service = new LogicalReplicationService(
-          { ...parseAddress(await database.primaryAddress(signal)), ...ACCOUNT },
+          { ...parseAddress(await database.primaryAddress(signal)), ...ACCOUNT, stream: () => socket },
           { acknowledge: { auto: false, timeoutSeconds } },
         );
         const plugin = new PgoutputPlugin({ protoVersion: 1, publicationNames: [PUBLICATION] });
-        return new SlotCursor(service, () => service.subscribe(plugin, slot, lsn), connection.time);
+        const cursor = new SlotCursor(service, () => service.subscribe(plugin, slot, lsn), connection.time);
+        return form({ plain: cursor, 'back-pressure': pushingBack(cursor, socket) });
       },
       close: () => database.close(),
     };
   });
+
+/** Returns a cursor that reads from its connection only while the watcher is asking for events. */
+const pushingBack = (cursor: Cursor<Position>, socket: Socket): Cursor<Position> => ({
+  async next(position, signal) {
+    socket.resume();
+    const batch = await cursor.next(position, signal);
+    socket.pause();
+    return batch;
+  },
+  close() {
+    socket.resume();
+    cursor.close();
+  },
+});
 
 /**
  * A cursor over one replication connection. It returns only whole transactions, and acknowledges them as it returns
@@ -189,7 +225,8 @@ class SlotCursor implements Cursor<Position> {
       this.#uncommitted.push([message.new['name'] as string, message.new['value'] as number]);
     else if (message.tag === 'delete') this.#uncommitted.push([message.key?.['name'] as string, null]);
     else if (message.tag === 'commit') {
-      const transaction = { events: this.#uncommitted.splice(0), end: message.commitEndLsn as string };
+      const events = this.#uncommitted.splice(0).filter(([key]) => !`${key}`.startsWith(OTHER_KEY));
+      const transaction = { events, end: message.commitEndLsn as string };
       this.#note(() => this.#committed.push(transaction));
     }
   }

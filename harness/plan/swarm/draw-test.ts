@@ -143,12 +143,17 @@ async function dealTest(
   return { options: { ...drawn, forms: forms.length > 0 ? forms : undefined }, role };
 }
 
+/** If a client has more forms than this, a test enables a third of them instead of half. */
+const MANY_FORMS = 20;
+
 /**
- * Chooses about half of the forms. With all of them, each form would be too rare to meet itself in a race. Forms are
- * chosen last, so that their number does not affect how well the other settings are combined.
+ * Chooses some of the forms. With all of them, each form would be too rare to meet itself in a race. Forms are chosen
+ * last, so that their number does not affect how well the other settings are combined.
  */
-const drawForms = (available: readonly string[], random: Random, dealer: Dealer): readonly string[] =>
-  available.filter((name) => dealer.pick(`form ${name}`, [true, false], random.fork(name)));
+function drawForms(available: readonly string[], random: Random, dealer: Dealer): readonly string[] {
+  const choices = available.length > MANY_FORMS ? [true, false, false] : [true, false];
+  return available.filter((name) => dealer.pick(`form ${name}`, choices, random.fork(name)));
+}
 
 function definitionOf(
   system: System,

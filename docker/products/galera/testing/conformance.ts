@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Runtime } from '../../../../harness/index.ts';
+import bank from '../../../../workloads/bank.ts';
 import register from '../../../../workloads/register.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import { testForms } from '../../testing/forms.ts';
@@ -12,9 +13,21 @@ import system from '../system.ts';
  * @param thorough Whether to include the tests that do not depend on the runtime.
  */
 export function galeraConformance(runtime: Runtime, { thorough }: { readonly thorough: boolean }): void {
-  const galera = testCluster(system, runtime, { workload: 'bank' });
+  const galera = testCluster(system, runtime, { workload: 'bank', options: { constraints: 'triggers' } });
   testWorkloads(galera);
   testForms(galera);
+
+  test(
+    'after each maintenance command, the table agrees with its audit log on all servers',
+    { timeout: 120_000 },
+    async () => {
+      await (await galera.openClient(bank, 'n3')).transfer(invocation('audited', [0, 1, 1] as const));
+      for (const { run } of Object.values(system.admin ?? {}))
+        expect(await run(galera.node('n2'), galera.context())).toContain('accounts:');
+      expect(await system.verify?.(galera.nodes, galera.context(), 'bank')).toBe('accounts on n1, n2, n3');
+    },
+  );
+
   if (!thorough) return;
 
   test('a killed server continues from its last transaction, and gets those that it has missed', async () => {

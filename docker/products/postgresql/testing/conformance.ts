@@ -3,7 +3,10 @@ import { NotApplied, type Runtime } from '../../../../harness/index.ts';
 import predicates from '../../../../workloads/predicates.ts';
 import register from '../../../../workloads/register.ts';
 import watch, { type WatchEvent } from '../../../../workloads/watch.ts';
+import { countSlices } from '../../sql-ballast.ts';
+import { WORKLOAD_TABLES } from '../../sql-variations.ts';
 import { testForms } from '../../testing/forms.ts';
+import { testWatchForms } from '../../testing/watches.ts';
 import { inSession, newSession, testSessionTokens } from '../../testing/sessions.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
@@ -30,6 +33,7 @@ export function postgresqlConformance(
   if (!thorough) return;
   testSessionTokens(postgresql);
   testForms(postgresql);
+  testWatchForms(postgresql, 'all');
 
   test(
     'the stored data passes its check, unless a filler row, an index entry or an audit record is missing',
@@ -45,7 +49,11 @@ export function postgresqlConformance(
 
       await run("UPDATE accounts SET bank = 'ballast-moved' WHERE bank = 'ballast-10009000'");
       await expect(verify()).rejects.toThrow(/slice 9 of accounts has \d+ filler rows/);
+      const count = () =>
+        countSlices((sql) => session.query(sql, [], context.signal), WORKLOAD_TABLES.bank, 7);
+      await expect(count()).rejects.toThrow(/a count found \d+ filler rows in 3 slices/);
       await run("UPDATE accounts SET bank = 'ballast-10009000' WHERE bank = 'ballast-moved'");
+      await count();
 
       // PostgreSQL adds no entries to an index that is not ready.
       const setReady = (is: boolean): string =>
