@@ -289,7 +289,7 @@ function recordedViolation(annotation: AnnotationNamed<'violation'>): RecordedVi
 }
 
 /** The checks during a run that have no result only if the system did not settle after the faults. */
-const SUSPICIOUS = new Set(['recovery', 'end state']);
+const SUSPICIOUS = new Set(['recovery', 'end state', 'stored data']);
 
 function recordedCheck({
   what,

@@ -177,6 +177,28 @@ export const TROUBLES: readonly Trouble[] = [
   ),
   passes('renews', LONG_JOBS, 'Jobs outlast their first lease, which is renewed.'),
   passes('standby', JOBS, 'Only one worker is active, and another one takes over after a restart.'),
+  {
+    name: 'batch-forgotten',
+    about: 'A write is forgotten if the client sends it in the form `batch`.',
+    options: { ...CALM, forms: ['batch'] },
+    verdict: 'violation',
+  },
+  passes('batches', { ...CALM, forms: ['batch'] }, 'Some writes are sent in the form `batch`.'),
+  {
+    name: 'copy-differs',
+    about: 'A copy of the data that no client reads differs from the others.',
+    options: CALM,
+    verdict: 'violation',
+    says: /disagree about their copies/,
+  },
+  passes('copy-lags', CALM, 'One copy is still changing when the stored data is checked.'),
+  doubts(
+    'copy-unreadable',
+    CALM,
+    /could not be checked/,
+    'The check of the stored data always ends with an error.',
+  ),
+  passes('copy-busy', CALM, 'The first three checks of the stored data end with an error.'),
   doubts('rare-damage', SWARM, /checksum mismatch/, 'In one test of a swarm, reads report a wrong checksum.'),
   passes('slow-recovery', SWARM, 'In a swarm, all requests fail for 1.5 s after each restart.'),
 ];
@@ -186,7 +208,7 @@ const REQUIRED = { pass: 'must pass', undecided: 'must be undecided', violation:
 /** Returns the section of docs/reference/catalog.md that lists the rows. */
 export const troublesSection = (): string => `## Errors, recovery, jobs and swarms
 
-The data of the [troubled store](../../test/catalog/troubled/node.ts) is consistent, but other things go wrong. Each row is a value of its option \`trouble\`, and is run once in the simulation.
+The data of the [troubled store](../../test/catalog/troubled/node.ts) is consistent in most rows, but other things go wrong. Each row is a value of its option \`trouble\`, and is run once in the simulation.
 The rows that must pass show correct but unusual behavior. See [what needs an explanation](verdicts.md#errors).
 
 | trouble | workload | what happens | the test |

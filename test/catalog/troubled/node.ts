@@ -14,6 +14,9 @@ interface Request {
 /** How much longer a lease lasts if it is renewed. */
 const RENEWED_MS = 2000;
 
+/** Reading this key returns a node's checksum. */
+export const CHECKSUM = 'checksum';
+
 const NAMES = {
   register: ['read', 'write', 'cas'],
   jobs: ['add', 'cancel', 'take', 'finish'],
@@ -86,8 +89,23 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       return output;
     };
 
+    let checks = 0;
+    /** Returns the checksum of this node's copy of the data, which no operation of a workload reads. */
+    const checksum = (): number => {
+      checks++;
+      if (trouble === 'copy-unreadable' || (trouble === 'copy-busy' && checks < 4))
+        throw new Error('the copy is being rebuilt');
+      if (id !== 'n3') return 0;
+      return trouble === 'copy-lags' ? Math.max(0, 4 - checks) : Number(trouble === 'copy-differs');
+    };
+
     const serve = async (request: Request): Promise<unknown> => {
       const { f } = request;
+      if (request.key === CHECKSUM) return checksum();
+      if (Array.isArray(request.input) && f === 'write')
+        return trouble === 'batch-forgotten'
+          ? undefined
+          : await serve({ ...request, input: request.input[0] });
       const isRecovering = wasRestarted && upMs() < 1500;
       if (trouble === 'read-errors' && f === 'read' && isRare())
         throw new Error(`error ${random.below(1000)}`);

@@ -1,11 +1,12 @@
 /** The troubled store as a system for `labrys test`. docs/reference/catalog.md explains the option `trouble`. */
-import { NotApplied, Violation, type Call, type ClientBinding } from 'labrys';
+import { defineSystem, NotApplied, Violation, type Call, type ClientBinding } from 'labrys';
 import { kitClient, kitSystem } from 'labrys/kit/system';
 import jobs from 'labrys/workloads/jobs';
 import queue from 'labrys/workloads/queue';
 import register from 'labrys/workloads/register';
+import { requireAgreement } from '../../../docker/products/agreement.ts';
 import { withWorkers } from '../../../workloads/testing/job-workers.ts';
-import protocol from './node.ts';
+import protocol, { CHECKSUM } from './node.ts';
 
 /** Extends a client so that it treats a failed assertion in the store as a violation. */
 const strict = (binding: ClientBinding, names: readonly string[]): ClientBinding => ({
@@ -17,7 +18,9 @@ const strict = (binding: ClientBinding, names: readonly string[]): ClientBinding
     if (trouble === 'login-refused') throw new NotApplied('there are too many clients');
     const client = await binding.open(connection);
     const ask = async (f: string, call: Call): Promise<unknown> =>
-      await client[f]?.(call).catch((error: Error) => {
+      await client[f]?.(
+        f === 'write' ? call.form({ plain: call, batch: { ...call, value: [call.value] } }) : call,
+      ).catch((error: Error) => {
         throw error.message.includes('assertion failed') ? new Violation(error.message) : error;
       });
     return Object.fromEntries(names.map((f) => [f, (call: Call) => ask(f, call)]));
@@ -34,7 +37,7 @@ const onNodes = (binding: ClientBinding): ClientBinding => ({
     }),
 });
 
-export default kitSystem({
+const store = kitSystem({
   name: 'troubled-store',
   about: 'one store behind two proxies, whose data is consistent but which has other troubles on request',
   module: new URL('./node.ts', import.meta.url),
@@ -49,4 +52,25 @@ export default kitSystem({
       withWorkers(strict(kitClient(jobs), ['add', 'cancel', 'take', 'finish']), (node) => node !== 'n1'),
     ),
   ],
+});
+
+export default defineSystem({
+  ...store,
+  forms: ({ trouble }) => (trouble?.startsWith('batch') ? ['batch'] : []),
+  async verify(nodes, context) {
+    if (!context.settings.options['trouble']?.startsWith('copy-')) return undefined;
+    const clients = await Promise.all(
+      nodes.map(async (node) => await kitClient(register).open({ ...context, node, nodes, process: 0 })),
+    );
+    const call = {
+      key: CHECKSUM,
+      signal: context.signal,
+      session: { id: 0 },
+      answeredBy() {},
+    } as unknown as Call;
+    await requireAgreement('their copies', nodes, context, () =>
+      Promise.all(clients.map(async (client) => `the checksum ${String(await client['read']?.(call))}`)),
+    );
+    return 'all copies';
+  },
 });
