@@ -31,16 +31,17 @@ export const withTokens =
   ({ tokens }: Settings['options'], workload?: string): readonly ModelName[] =>
     workload === 'sessions' && tokens !== 'off' ? models : [];
 
+/** Returns the `variations` of an option that a swarm varies only in `sessions`, because other workloads may fail with it. */
+export const forSessions =
+  (...values: readonly string[]) =>
+  (_: Settings['options'], workload?: string): readonly string[] =>
+    workload === 'sessions' ? values : [];
+
 /**
- * Returns the `variations` of an option whose value `weak` leaves only the guarantees of sessions. A swarm uses that value
- * in a sixth of its tests, for which the system's `swarmWorkloads` must then list only `sessions`.
+ * The workload `sessions` for a system that is checked for sequential consistency. A swarm does not delete keys, because
+ * that check can take minutes if a read of an absent key has several explanations.
  */
-export const weakForSessions =
-  (usual: string, weak: string) =>
-  (_: Settings['options'], workload?: string): readonly string[] => {
-    if (workload === undefined) return [usual, usual, usual, usual, usual, weak];
-    return workload === 'sessions' ? [usual, weak] : [];
-  };
+export const SEQUENTIAL_SESSIONS = { workload: 'sessions', variations: { deletes: ['0'] } };
 
 /**
  * A replicated store whose servers can report their replication position, such as a log offset. A session's token is

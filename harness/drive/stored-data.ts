@@ -1,11 +1,12 @@
 /** Records what a system's own checks say about its stored data. See {@link System.verify}. */
 import { isViolation } from '../support/inspect-error.ts';
+import { extendedWhileBusy } from './ready.ts';
 import type { DriveRequest } from './request.ts';
 import { messageOf, withTimeout } from './timeout.ts';
 
 /** The name of the check, in annotations and results. */
 export const STORED_DATA = 'stored data';
-/** How long the final check may take, including its repetitions, in milliseconds. */
+/** How long the final check may take on an idle machine, including its repetitions, in milliseconds. */
 const VERIFY_MS = 60_000;
 const RETRY_MS = 1000;
 
@@ -34,13 +35,13 @@ export function recordWrongData(request: Request, error: unknown, when: string):
 export async function verifyStoredData(request: DriveRequest): Promise<void> {
   const { system, cluster, settings, workload, time, signal, recorder } = request;
   if (system.verify === undefined || damagesFiles(request)) return;
-  const end = time.now() + VERIFY_MS * 1e6;
+  const end = time.now() + extendedWhileBusy(VERIFY_MS, time) * 1e6;
   let earlier: unknown;
   while (!signal.aborted) {
     try {
       const checked = await withTimeout(
         time,
-        Math.max(RETRY_MS, (end - time.now()) / 1e6),
+        Math.max(RETRY_MS, Math.round((end - time.now()) / 1e6)),
         signal,
         async (limit) => system.verify?.(cluster.nodes, { settings, time, signal: limit }, workload.name),
       );

@@ -18,6 +18,8 @@ const Run = v.strictObject({
   seconds: v.number(),
   /** If the run found the bug, the anomalies that identified it, each in the form `checker/kind`. */
   anomalies: v.optional(v.array(v.string())),
+  /** True if the run used an earlier swarm, in which operations had only one form. */
+  beforeForms: v.optional(v.literal(true)),
 });
 export type Run = v.InferOutput<typeof Run>;
 

@@ -9,13 +9,15 @@ const PREFIX = 'watch/';
 /** The range of all watched keys. In ASCII, `0` follows `/`, so the range covers exactly the keys with the prefix. */
 const ALL = { key: encode(PREFIX), range_end: encode('watch0') };
 
-export const WATCH_FORMS = ['several-keys', 'shared-connection', 'back-pressure'];
+export const WATCH_FORMS = ['several-keys', 'shared-connection', 'many-watches', 'back-pressure'];
 
 /** Keys in the watched range that the workload does not know. The form `several-keys` changes them too. */
 const OTHER_KEYS = ['~first', '~last'].map((key) => encode(PREFIX + key));
 const OTHER_VALUE = encode('.'.repeat(300));
 /** How many other watches share the connection in the form `shared-connection`. Their ids begin at 1. */
 const COMPANIONS = 3;
+/** The same for the form `many-watches`. This is more than the number of responses that etcd buffers for a connection. */
+const CROWD = 200;
 
 /** Leaves out the keys that the workload does not know. */
 const eventsOf = (entries: readonly Entry[]): WatchEvent[] =>
@@ -86,7 +88,14 @@ export const watchClient = watchClientOn<number>(({ node, time }) => {
           prev_kv: i === 0,
         },
       }));
-      const requests = form({ plain: [], 'shared-connection': companions });
+      const crowd = Array.from({ length: CROWD }, (_, i) => ({
+        create_request: { key: encode(`${PREFIX}x0`), watch_id: i + 1, start_revision: revision + 1 },
+      }));
+      const requests = form<readonly object[]>({
+        plain: [],
+        'shared-connection': companions,
+        'many-watches': crowd,
+      });
       return new Watch(address, revision, time, requests, form({ plain: false, 'back-pressure': true }));
     },
     resumeWithProgress: (revision) => new Watch(address, revision, time, [{ progress_request: {} }]),

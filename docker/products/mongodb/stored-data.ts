@@ -157,7 +157,9 @@ export const createIndex: AdminOperation = {
       const collection = db.collection(used[0]);
       if (await collection.indexExists('added')) await collection.dropIndex('added');
       const keys = seeded(context.time.now() / 1000).pick(ADDED);
-      await amidBulkChanges(client, context, () => collection.createIndex(keys, { name: 'added' }));
+      await amidBulkChanges(client, context, () =>
+        collection.createIndex(keys, { name: 'added', unique: '_id' in keys }),
+      );
       if (!(await collection.indexExists('added'))) throw new Error('the index does not exist');
       return `${used[0]} has an index on ${Object.keys(keys).join(', ')}`;
     }),

@@ -1,5 +1,5 @@
 import { defineSystem, type Leader, type Node, type SystemContext, UsageError } from 'labrys';
-import { tokensOption, weakForSessions } from '../session-tokens.ts';
+import { tokensOption } from '../session-tokens.ts';
 import { clients } from './clients.ts';
 import { FIRST_FOLDER, SET } from './config.ts';
 import { commandOnce, type Hello, helloOf, expectedErrors } from './connection.ts';
@@ -35,7 +35,10 @@ export default defineSystem({
   ports: { client: 27017 },
   options: {
     ...options,
-    'write-concern': { ...options['write-concern'], variations: weakForSessions('majority', '1') },
+    'write-concern': {
+      ...options['write-concern'],
+      variations: (_, workload) => (workload === 'own-keys' ? ['1'] : []),
+    },
     topology: { ...options.topology, systems: { sharded } },
     'read-concern': {
       about:
@@ -43,7 +46,8 @@ export default defineSystem({
       default: 'majority',
       choices: ['majority', 'local'],
       // If both concerns are weak, nothing is guaranteed.
-      variations: (chosen) => (chosen['write-concern'] === '1' ? [] : ['majority', 'majority', 'local']),
+      variations: (chosen, workload) =>
+        workload !== 'sessions' || chosen['write-concern'] === '1' ? [] : ['majority', 'majority', 'local'],
     },
     ballast,
     tokens: tokensOption,
@@ -56,12 +60,12 @@ export default defineSystem({
       });
     return 1;
   },
+  // Unlike `sessions`, this workload does not require that acknowledged writes survive, so it suits a weak write concern.
+  workloads: { 'own-keys': { workload: 'sessions', with: { ownKeys: 'true' } } },
   swarmWorkloads: (options) =>
-    options['write-concern'] === '1'
-      ? ['sessions']
-      : [...clients, causalSessionsClient, ...(isVersion42({ options }) ? [] : [watchClient])].map(
-          ({ workload }) => workload,
-        ),
+    [...clients, causalSessionsClient, ...(isVersion42({ options }) ? [] : [watchClient])]
+      .map(({ workload }) => workload)
+      .concat('own-keys'),
   recipe: (self, _, settings) =>
     mongodRecipe(self, settings, ['--replSet', SET], {
       // Make secondaries give up quickly on an isolated primary. As long as they are trying to replicate from it, a new
@@ -151,7 +155,9 @@ export default defineSystem({
   expectedErrors,
   // MongoDB's transactions read from a snapshot, so they provide snapshot isolation but not serializability.
   promises: (options, workload) =>
-    workload === 'sessions' ? promisesToSessions(options) : ['linearizable', 'snapshot-isolation'],
+    workload === 'sessions' || workload === 'own-keys'
+      ? promisesToSessions(options)
+      : ['linearizable', 'snapshot-isolation'],
 });
 
 function requireMember({ primary, secondary, ismaster }: Hello): void {

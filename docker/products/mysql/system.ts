@@ -104,6 +104,8 @@ export default defineSystem({
         await admitClients(node, context);
       });
     await admitClients(first, context);
+    // MySQL does not sync the entry of a new database's directory, so `lost-names` would otherwise remove all tables.
+    for (const node of nodes) await node.exec?.(['sync', 'database'], context.signal);
   },
   /** With `mode=multi-primary`, there is no leader. */
   leaders: async (nodes, context) =>

@@ -1,4 +1,4 @@
-import { defineSystem, type Node } from 'labrys';
+import { defineSystem, type Node, type Settings } from 'labrys';
 import { debianVersions } from '../debian-image.ts';
 import { eventually } from '../http-api.ts';
 import { clients } from './clients.ts';
@@ -24,6 +24,12 @@ const versions = debianVersions(
   'nats-server',
 );
 
+/** Returns the variations of a setting that versions before 2.10 lack. They apply only if the test selects a later version. */
+const since210 =
+  (...values: readonly string[]) =>
+  ({ version = '' }: Settings['options']) =>
+    /^2\.\d\d/.test(version) ? values : [];
+
 export default defineSystem({
   name: 'nats',
   about: 'NATS JetStream from Debian’s packages: one stream, replicated by Raft to all nodes',
@@ -36,8 +42,8 @@ export default defineSystem({
         'when messages are synced to disk: 2m is NATS’ default; always syncs them before they are acknowledged',
       default: '2m',
       choices: ['2m', '10s', 'always'],
-      // With the other values, a power failure may lose messages by design. Versions before 2.10 lack the setting.
-      variations: ({ version = '' }) => (/^2\.\d\d/.test(version) ? ['always'] : []),
+      // With the other values, a power failure may lose messages by design.
+      variations: since210('always'),
     },
     reads: {
       about:
@@ -53,10 +59,10 @@ export default defineSystem({
       variations: ['0', '1', '5'],
     },
     compression: {
-      about: 'how the stream compresses its files; versions before 2.10 ignore this',
+      about: 'how the stream compresses its files; s2 needs version 2.10',
       default: 'none',
       choices: ['none', 's2'],
-      variations: ['none', 'none', 's2'],
+      variations: since210('none', 'none', 's2'),
     },
     version: versions.option,
   },

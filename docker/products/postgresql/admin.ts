@@ -7,7 +7,7 @@ import { connectTo } from './connection.ts';
 import { ballastIn, majorVersionOf } from './forms.ts';
 import { type KeyIndex, possibleIndexes } from './indexes.ts';
 import { leavesOf } from './schema.ts';
-import { checkIndex, checkTable } from './verify.ts';
+import { checkIndex, checkTable, underCursor } from './verify.ts';
 
 /**
  * How long a non-blocking maintenance command is run repeatedly, in ms. A single execution is not enough, because only
@@ -27,6 +27,8 @@ const CHECKED_MS = 15_000;
 /** One execution of a command on a table that has no partitions, or on one partition. */
 interface Execution {
   readonly query: Query;
+  /** Another session, which the command may use. */
+  readonly reader: Session;
   readonly leaf: string;
   readonly table: WorkloadTable;
   readonly random: Random;
@@ -85,11 +87,12 @@ export const admin: Readonly<Record<string, AdminOperation>> = {
   }),
   vacuum: onTables({
     about: 'remove dead rows from the workload’s table, freeze the others, and update its statistics',
-    run: ({ query, leaf, random, context: { settings } }) => {
+    async run({ query, reader, leaf, table, random, context }) {
       const options = ['ANALYZE', 'INDEX_CLEANUP ON', 'DISABLE_PAGE_SKIPPING', 'INDEX_CLEANUP OFF'];
-      return query(
-        `VACUUM (FREEZE, ${random.pick(majorVersionOf(settings) >= 13 ? [...options, 'PARALLEL 1'] : options)}) ${leaf}`,
-      );
+      if (majorVersionOf(context.settings) >= 13) options.push('PARALLEL 1');
+      // Without FREEZE, the command skips the cursor's page instead of waiting for it.
+      await underCursor(reader, table, context, random, () => query(`VACUUM ${leaf}`));
+      await query(`VACUUM (FREEZE, ${random.pick(options)}) ${leaf}`);
     },
     probe: ['its oldest unfrozen transaction', ofTable('relfrozenxid')],
     isOnline: true,
@@ -138,7 +141,7 @@ function onTables({ about, run, probe, isOnline }: TableCommand): AdminOperation
         await session.query(`SET statement_timeout = ${STATEMENT_TIMEOUT_MS}`, [], signal);
         return session;
       };
-      const [session, other] = [await open(), await open()];
+      const [session, other, reader] = [await open(), await open(), await open()];
       const query: Query = (sql, values = []) => session.query(sql, values, signal);
       const random = seeded(time.now() / 1000);
       // Let even a small table be vacuumed and indexed by parallel workers.
@@ -158,7 +161,7 @@ function onTables({ about, run, probe, isOnline }: TableCommand): AdminOperation
             checkIndex(session, { ...table, name: leaf }, name, index, checked.signal).catch(
               ignoreUnlessViolation,
             );
-          return run({ query, leaf, table, random, context, check });
+          return run({ query, reader, leaf, table, random, context, check });
         };
         const end = time.now() + REPEAT_MS * 1e6;
         await amidBulkChanges(other, ballastIn(table, settings), context, async () => {

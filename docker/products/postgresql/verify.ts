@@ -1,5 +1,6 @@
 /** Checks that every way of reading the workload's table gives the same result, and that its storage is intact. */
 import { type Node, type Random, type Settings, type SystemContext, Violation } from 'labrys';
+import { ignoreUnlessViolation, SLICE, strideOf } from '../ballast.ts';
 import { checkBallast } from '../sql-ballast.ts';
 import type { Query, Session } from '../sql-session.ts';
 import { tableOf, type WorkloadTable } from '../sql-variations.ts';
@@ -10,9 +11,13 @@ import { hashOf, leavesOf, SUBSCRIBER } from './schema.ts';
 
 /** How long a standby may take to catch up at the end, in ms. */
 const CATCH_UP_MS = 10_000;
+/** How long a cursor may wait for a command, in ms. The command may itself be waiting for the cursor's lock. */
+const CURSOR_MS = 1000;
 const OPEN_MS = 5_000;
 /** How many of the workload's keys, and how many keys of filler rows, are looked up one by one in each index. */
 const SAMPLE = { keys: 100, filler: 20 };
+
+const MAX_RANDOM_READS = 20_000;
 
 const SCANS = ['seqscan', 'indexscan', 'indexonlyscan', 'bitmapscan'];
 
@@ -124,6 +129,37 @@ export function checkIndex(
   });
 }
 
+/**
+ * Opens a cursor over the filler rows, and keeps it open while `command` runs, for at most {@link CURSOR_MS}. Throws a
+ * {@link Violation} unless the cursor returns as many rows as its snapshot has.
+ */
+export async function underCursor(
+  session: Session,
+  { name, key }: WorkloadTable,
+  { time, signal }: SystemContext,
+  random: Random,
+  command: () => Promise<unknown>,
+): Promise<void> {
+  const kinds = random.pick([['seqscan'], ['indexscan', 'indexonlyscan'], ['bitmapscan']]);
+  let running: Promise<unknown> | undefined;
+  await inSnapshot(session, signal, async (query) => {
+    const slices = await query('SELECT version FROM ballast_versions');
+    const expected = slices.reduce((sum, { version }) => sum + SLICE / strideOf(Number(version)), 0);
+    await prefer(query, kinds);
+    await query(
+      `DECLARE filler CURSOR FOR SELECT FROM ${name} WHERE ${key} BETWEEN 'ballast-' AND 'ballast-9'`,
+    );
+    const first = await query('MOVE filler');
+    await Promise.race([(running ??= command()).catch(() => {}), time.sleep(CURSOR_MS)]);
+    const found = first.length + (await query('MOVE ALL FROM filler')).length;
+    if (found !== expected)
+      throw new Violation(
+        `a cursor that used ${kinds.at(-1)} found ${found} filler rows in ${name}, instead of ${expected}`,
+      );
+  }).catch(ignoreUnlessViolation);
+  await (running ?? command());
+}
+
 /** Compares scans and indexes with a sequential scan, which the planner must prefer at first. */
 async function compareWays(
   query: Query,
@@ -137,9 +173,11 @@ async function compareWays(
       `in one snapshot of ${name}, ${way} found ${found}, but a sequential scan found ${expected}`,
     );
   const ofAll = await digestOf(query, table);
+  // A plain scan of such an index visits the pages in random order, which can take a minute if they do not fit in the cache.
+  const affordable = Number.parseInt(ofAll) > MAX_RANDOM_READS ? ['bitmapscan'] : ['bitmapscan', 'indexscan'];
   const ofIndexes = indexes.flatMap(([form, { findsAll }]) =>
     findsAll
-      ? ['bitmapscan', 'indexscan'].map((kind): Scan => [
+      ? affordable.map((kind): Scan => [
           `a scan ${form}`,
           `${name} WHERE ${findsAll(`${key}::text`)}`,
           [kind],
@@ -274,7 +312,7 @@ export async function verify(
     const subscriber = await open(first, SUBSCRIBER);
     const copying = await queryOf(subscriber)("SELECT 1 FROM pg_subscription_rel WHERE srsubstate <> 'r'");
     if (copying.length > 0 || !(await compareWith(subscriber, 'the subscriber')))
-      throw new Error('the subscriber has not caught up');
+      throw new Error(`the subscriber has not caught up; look for its errors in the log of ${first.name}`);
     checked.push('the subscriber');
   }
   return `${table.name} on ${checked.join(', ')}`;

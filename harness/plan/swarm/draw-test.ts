@@ -84,15 +84,13 @@ async function dealTest(
   // If consistency models are given, choose the workload before the system's options. The models restrict the choice of
   // workload, and the workload may in turn restrict the options.
   const required = given.workload ?? (models && draw(await refutingWorkloads(system, given, models)));
-  const drawnOptions = drawSystemOptions(
-    system,
-    { ...given, workload: required },
-    models ?? [],
-    shared.fork('options'),
-    dealer,
-  );
+  const drawOptions = (more: TestOptions): Pairs =>
+    drawSystemOptions(system, { ...given, ...more }, models ?? [], shared.fork('options'), dealer);
+  const general = drawOptions({ workload: required });
+  const workload = required ?? draw(swarmWorkloadsOf(system, systemOptions(system, general)));
+  // Some options have variations only once the workload is known.
+  const drawnOptions = drawOptions({ workload, options: general });
   const options = systemOptions(system, drawnOptions);
-  const workload = required ?? draw(swarmWorkloadsOf(system, options));
   // Do not vary the number of nodes for a real product, because that number may be part of the product's design. Do not
   // vary it over ssh either, where it depends on the available machines.
   const hasFixedSize = runtime === 'ssh' || (system.simulation === undefined && system.size !== undefined);
@@ -143,7 +141,7 @@ async function dealTest(
   return { options: { ...drawn, forms: forms.length > 0 ? forms : undefined }, role };
 }
 
-/** If a client has more forms than this, a test enables a third of them instead of half. */
+/** If a client has more forms than this, each is enabled in a third of the tests instead of half. */
 const MANY_FORMS = 20;
 
 /**
@@ -221,8 +219,8 @@ async function refutingWorkloads(
 
 /**
  * Chooses a workload at random, favoring those at the start of the list, where a system puts the workloads that find
- * the most bugs. The first three are used in most of the simulated tests, and the first is used in half of the tests on
- * real nodes.
+ * the most bugs. The first three are used in most of the simulated tests, and the first is used in at least a third of
+ * the tests on real nodes.
  */
 function drawWorkload(
   workloads: readonly string[],
@@ -232,7 +230,7 @@ function drawWorkload(
 ): string | undefined {
   if (workloads.length === 0) return undefined;
   if (!isReal) return random.pick(random.fraction() < 0.85 ? workloads.slice(0, 3) : workloads);
-  const isFirst = dealer.pick('first workload', [true, false], random);
+  const isFirst = dealer.pick('first workload', [true, false, false], random);
   return isFirst ? workloads[0] : dealer.pick('workload', workloads, random);
 }
 
