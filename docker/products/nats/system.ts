@@ -30,6 +30,9 @@ const since210 =
   ({ version = '' }: Settings['options']) =>
     /^2\.\d\d/.test(version) ? values : [];
 
+/** A leader that has been replaced still answers reads. A swarm allows that where it can, in order to find other bugs. */
+const STALE_READS = { mayBeStale: ['true'], within: ['5000'] };
+
 export default defineSystem({
   name: 'nats',
   about: 'NATS JetStream from Debian’s packages: one stream, replicated by Raft to all nodes',
@@ -153,7 +156,11 @@ export default defineSystem({
   files: ['jetstream/**/*.blk', 'jetstream/**/snapshots/*'],
   // A server must be restarted after a disk write fails (nats-io/nats-server#7788).
   intolerantOf: ['limit'],
-  // The queue does not guarantee FIFO order. A client receives a message and acknowledges it later, so another client
-  // may finish dequeuing the next message first.
-  workloads: { queue: { workload: 'queue', with: { promise: 'total' } } },
+  workloads: {
+    // The queue does not guarantee FIFO order. A client receives a message and acknowledges it later, so another client
+    // may finish dequeuing the next message first.
+    queue: { workload: 'queue', with: { promise: 'total' } },
+    set: { workload: 'set', variations: STALE_READS },
+    log: { workload: 'log', variations: STALE_READS },
+  },
 });

@@ -7,7 +7,7 @@ import { connectTo } from './connection.ts';
 import { ballastIn, majorVersionOf } from './forms.ts';
 import { type KeyIndex, possibleIndexes } from './indexes.ts';
 import { leavesOf } from './schema.ts';
-import { checkIndex, checkTable, underCursor } from './verify.ts';
+import { checkExport, checkIndex, checkTable, underCursor } from './verify.ts';
 
 /**
  * How long a non-blocking maintenance command is run repeatedly, in ms. A single execution is not enough, because only
@@ -178,6 +178,7 @@ function onTables({ about, run, probe, isOnline }: TableCommand): AdminOperation
         if (probe === undefined) effects.push(`${first}: the command has completed`);
         else if (after !== before)
           effects.push(`${first}: ${probe[0]} changed from ${String(before)} to ${String(after)}`);
+        if (!isOnline) await checkExport(session, reader, table, checked.signal).catch(ignoreUnlessViolation);
         // The next command might repair any damage, so look for it now.
         if (probe)
           await checkTable(session, table, { ...context, signal: checked.signal }, random).catch(

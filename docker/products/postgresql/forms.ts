@@ -30,6 +30,8 @@ const OWN_FORMS = [
   'for-key-share',
   'in-list',
   'key-range',
+  'overlapping-conditions',
+  'row-comparison',
   'renamed-key',
   'immediate-constraints',
   'read-only',
@@ -135,9 +137,11 @@ export function dialectOf({ settings }: Connection): SqlDialect {
   }
 
   return {
-    conditions: ({ key }) => ({
+    conditions: ({ key, subkey }) => ({
       'in-list': `${key} IN ('absent', $1::text, 'unused')`,
       'key-range': `${key} >= $1::text AND ${key} < $1::text || ' '`,
+      'overlapping-conditions': `${key} IN ('absent', $1::text) AND ${key} IN ($1::text, 'unused') AND ${key} >= '' AND ${key} >= $1::text`,
+      'row-comparison': subkey && `(${key}, ${subkey}) > ($1::text, '-2000000000') AND ${key} <= $1::text`,
       ...Object.fromEntries(indexes.map(([name, index]) => [name, conditionOf(index, key, '$1::text')])),
     }),
     statements: (access, context) => (access.kind === 'select' ? selects(access, context) : writes(access)),

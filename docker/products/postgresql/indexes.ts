@@ -11,6 +11,8 @@ export interface KeyIndex {
   readonly finds: (key: string, given: string) => string;
   /** A condition that the index can answer, and that holds for all rows. */
   readonly findsAll?: (key: string) => string;
+  /** An expression by which the index can sort all rows. */
+  readonly distance?: (key: string) => string;
   /** True if the index is too slow to build or to search if the table has more than 10,000 filler rows. */
   readonly isSlow?: true;
   /** The first major version that has this kind of index. */
@@ -19,6 +21,7 @@ export interface KeyIndex {
 
 const bucket = (key: string): string => `(hashtext(${key}) & 1023)`;
 const tags = (key: string): string => `ARRAY[${key}, left(${key}, 14), 'all']`;
+const words = (key: string): string => `array_to_tsvector(ARRAY[${key}, 'all'])`;
 const range = (key: string, salt: string): string =>
   `int8range(hashtext(${key} || '${salt}'), hashtext(${key} || '${salt}'), '[]')`;
 
@@ -29,6 +32,7 @@ function ofPoints(salt: string, definition: (point: string) => string): KeyIndex
     definition: (key) => definition(point(key)),
     finds: (key, given) => `${point(key)} ~= ${point(given)}`,
     findsAll: (key) => `${point(key)} <@ box '(-1, -1), (5000, 5000)'`,
+    distance: (key) => `${point(key)} <-> point(0, 0)`,
     isSlow: true,
   };
 }
@@ -51,6 +55,13 @@ const KEY_INDEXES: Readonly<Record<string, KeyIndex>> = {
     definition: (key) => `gin ((${tags(key)})) WITH (gin_pending_list_limit = 64)`,
     finds: (key, given) => `${tags(key)} @> ${tags(given)}`,
     findsAll: (key) => `${tags(key)} && ARRAY['all']`,
+    isSlow: true,
+  },
+  // A search for a prefix visits a range of entries. Without a pending list, each write changes the tree itself.
+  'by-text-search': {
+    definition: (key) => `gin (${words(key)}) WITH (fastupdate = off)`,
+    finds: (key, given) => `${words(key)} @@ (quote_literal(${given}) || ':* & all')::tsquery`,
+    findsAll: (key) => `${words(key)} @@ 'all'::tsquery`,
     isSlow: true,
   },
   'by-gist': {

@@ -99,11 +99,18 @@ export const variedOptions: Readonly<Record<string, SystemOption>> = {
     choices: ['off', 'on', 'streaming'],
     variations: ['off', 'off', 'off', 'on', 'streaming'],
   },
+  promotion: {
+    about: 'on: the final check promotes a standby, and checks its data again',
+    default: 'off',
+    choices: ['off', 'on'],
+    variations: ['off', 'off', 'on'],
+  },
   'two-phase': {
     about: 'on: transactions of several statements end with PREPARE TRANSACTION and COMMIT PREPARED',
     default: 'off',
     choices: ['off', 'on'],
-    variations: ['off', 'off', 'off', 'on', 'on'],
+    // On a large table, no transaction stays prepared for as long as one phase of a maintenance command takes.
+    variations: ({ ballast }) => (Number(ballast) > 10_000 ? ['off'] : ['off', 'on', 'on']),
   },
 };
 

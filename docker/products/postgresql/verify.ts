@@ -66,6 +66,8 @@ function scansOf({ name, key }: WorkloadTable): readonly Scan[] {
       ['indexscan'],
     ],
     ['a bitmap scan', inOrder, ['bitmapscan'], 1],
+    ['a complete sample', `${name} TABLESAMPLE BERNOULLI (100)`, SCANS],
+    ['a scan of row addresses', `${name} WHERE ctid >= '(0,0)'`, []],
   ];
 }
 
@@ -184,7 +186,18 @@ async function compareWays(
         ])
       : [],
   );
-  for (const [way, from, kinds, workers] of [...scans, ...ofIndexes]) {
+  const byDistance = indexes.flatMap(([form, { distance }]): Scan[] =>
+    distance
+      ? [
+          [
+            `a nearest-neighbor scan ${form}`,
+            `(SELECT * FROM ${name} ORDER BY ${distance(`${key}::text`)} OFFSET 0) AS found`,
+            ['indexscan'],
+          ],
+        ]
+      : [],
+  );
+  for (const [way, from, kinds, workers] of [...scans, ...ofIndexes, ...byDistance]) {
     await prefer(query, kinds, workers);
     const found = await digestOf(query, table, from);
     if (found !== ofAll) throw differs(way, found, ofAll);
@@ -256,6 +269,43 @@ async function runAmcheck(query: Query, table: WorkloadTable, settings: Settings
   }
 }
 
+/** Promotes a standby that has caught up, and requires it to keep its rows, even after it has vacuumed them. */
+async function checkPromotion(standby: Session, table: WorkloadTable, context: SystemContext): Promise<void> {
+  const query: Query = (sql, values = []) => standby.query(sql, values, context.signal);
+  const replayed = async () => (await query('SELECT pg_last_xact_replay_timestamp()::text AS at'))[0]?.['at'];
+  const [last, before] = [await replayed(), await digestOf(query, table)];
+  await query('SELECT pg_promote()');
+  await query(`VACUUM ${table.name}`);
+  const after = await digestOf(query, table);
+  // An operation that timed out long ago may have been committed in the meantime.
+  if (after !== before && (await replayed()) === last)
+    throw new Violation(`${table.name} had ${before} on a standby, but ${after} after its promotion`);
+  await checkTable(standby, table, context);
+}
+
+/** Requires a snapshot to show the same rows in a session that imports it, as the workers of `pg_dump` do. */
+export function checkExport(
+  exporter: Session,
+  importer: Session,
+  table: WorkloadTable,
+  signal: AbortSignal,
+): Promise<void> {
+  return inSnapshot(exporter, signal, async (query) => {
+    const [row] = await query('SELECT quote_literal(pg_export_snapshot()) AS id');
+    const expected = await digestOf(query, table);
+    const found = await importer.transaction(async (other) => {
+      await other(
+        `SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; SET TRANSACTION SNAPSHOT ${String(row?.['id'])}`,
+      );
+      return await digestOf(other, table);
+    }, signal);
+    if (found !== expected)
+      throw new Violation(
+        `a snapshot of ${table.name} has ${expected}, but ${found} in a session that imported it`,
+      );
+  });
+}
+
 /** Checks the workload's table on every server, and compares each copy with the primary. See {@link System.verify}. */
 export async function verify(
   nodes: readonly Node[],
@@ -301,12 +351,14 @@ export async function verify(
     }
   };
   const checked = [first.name];
+  let successor: Session | undefined;
   for (const node of standbys) {
     const standby = await open(node);
     // A standby cannot catch up if the primary has removed the WAL that it needs.
     if (!(await compareWith(standby, `the standby ${node.name}`))) continue;
     await checkTable(standby, table, context);
     checked.push(node.name);
+    successor = standby;
   }
   if ((settings.options['subscription'] ?? 'off') !== 'off') {
     const subscriber = await open(first, SUBSCRIBER);
@@ -314,6 +366,10 @@ export async function verify(
     if (copying.length > 0 || !(await compareWith(subscriber, 'the subscriber')))
       throw new Error(`the subscriber has not caught up; look for its errors in the log of ${first.name}`);
     checked.push('the subscriber');
+  }
+  if (successor && settings.options['promotion'] === 'on') {
+    await checkPromotion(successor, table, context);
+    checked.push('a promoted standby');
   }
   return `${table.name} on ${checked.join(', ')}`;
 }
