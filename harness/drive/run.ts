@@ -184,7 +184,7 @@ export class RunDriver {
       },
       clients: () => this.#load.clients,
       features: {
-        ...featuresOf(request, cluster, (error, when) => recordWrongData(request, error, when)),
+        ...featuresOf(request, cluster, (error, during) => recordWrongData(request, error, during)),
         upgrade: this.#upgrade,
         rarePathsAt: request.rarePathsAt,
       },

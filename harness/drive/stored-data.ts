@@ -21,12 +21,21 @@ const damagesFiles = ({ plan, faults }: Request): boolean =>
 /**
  * Records an error as a violation if it is a {@link Violation}, and returns whether it did so.
  *
- * @param when a phrase such as `after the final reads`
+ * @param during the maintenance command that threw the error, unless the final check did. Each command has its own kind of
+ * violation, so that listing one as known does not hide the others.
  */
-export function recordWrongData(request: Request, error: unknown, when: string): boolean {
+export function recordWrongData(
+  request: Request,
+  error: unknown,
+  during?: { readonly command: string; readonly node: string },
+): boolean {
   if (!isViolation(error) || damagesFiles(request)) return false;
+  const when = during ? `during ${during.command} at ${during.node}` : 'after the final reads';
   request.recorder.annotate('violation', `${when}, the stored data was wrong: ${messageOf(error)}`, {
-    details: { check: STORED_DATA, kind: 'wrong stored data' },
+    details: {
+      check: STORED_DATA,
+      kind: during ? `wrong data during ${during.command}` : 'wrong stored data',
+    },
   });
   return true;
 }
@@ -50,7 +59,7 @@ export async function verifyStoredData(request: DriveRequest): Promise<void> {
         recorder.annotate('checked', STORED_DATA, { details: { valid: true, facts: { checked } } });
       return;
     } catch (error) {
-      if (signal.aborted || recordWrongData(request, error, 'after the final reads')) return;
+      if (signal.aborted || recordWrongData(request, error)) return;
       // The last attempt may have had too little time, so the error of the one before says more.
       if (time.now() + RETRY_MS * 1e6 >= end)
         return void recorder.annotate('checked', STORED_DATA, {

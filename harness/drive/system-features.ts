@@ -15,12 +15,12 @@ const armTimeoutMs = 3000;
 /**
  * Returns the system's optional features, bound to the nodes of this run and with a timeout on every request.
  *
- * @param onAdminError called when an administrative operation fails, with a phrase such as `during compact at n1`
+ * @param onAdminError called when an administrative operation fails
  */
 export function featuresOf(
   readiness: Readiness,
   { nodes, services }: Pick<Cluster, 'nodes' | 'services'>,
-  onAdminError?: (error: unknown, when: string) => void,
+  onAdminError?: (error: unknown, during: { readonly command: string; readonly node: string }) => void,
 ): Features {
   const { system, settings, time } = readiness;
   const { admin, failpoints } = system;
@@ -31,7 +31,7 @@ export function featuresOf(
       run: (at: Node) =>
         withTimeout(time, adminTimeoutMs, undefined, (signal) => run(at, { settings, time, signal })).catch(
           (error: unknown) => {
-            onAdminError?.(error, `during ${name} at ${at.name}`);
+            onAdminError?.(error, { command: name, node: at.name });
             throw error;
           },
         ),

@@ -66,5 +66,8 @@ test('wrong stored data is a violation, and a check without a result prevents a 
     ?.anomalies.map((one) => one.explanation);
   expect(found).toContainEqual(expect.stringMatching(/during rebuild at n\d.*the new index lacks a row/));
   expect(found).toContainEqual(expect.stringMatching(/after the final reads.*an index lacks a row/));
+  expect(new Set(checks.flatMap(({ anomalies }) => anomalies.map(({ kind }) => kind)))).toEqual(
+    new Set(['wrong data during rebuild', 'wrong stored data']),
+  );
   expect((await resultOf({ options: { flaw: 'check' } })).verdict).toBe('undecided');
 });
