@@ -67,7 +67,11 @@ export default defineSystem({
   admin: adminOf(GALERA, { atLeader: false }),
   verify: verifierOf((node, { signal }) => connectTo(GALERA, node, { options: {} }, signal)),
   clients,
-  forms: mysqlForms,
+  // With triggers, a failed statement is known to make the servers diverge, which would hide every other bug.
+  forms: (options, workload) =>
+    mysqlForms(options, workload).filter(
+      (name) => name !== 'failed-statement' || options['constraints'] !== 'triggers',
+    ),
   promises: ({ isolation }, workload) =>
     workload === 'list-append' && isolation === 'read-committed' ? [isolation] : [],
   // A swarm uses only these workloads, because Galera is expected to fail the others. Transactions on different servers

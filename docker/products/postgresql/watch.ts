@@ -225,7 +225,7 @@ class SlotCursor implements Cursor<Position> {
       this.#uncommitted.push([message.new['name'] as string, message.new['value'] as number]);
     else if (message.tag === 'delete') this.#uncommitted.push([message.key?.['name'] as string, null]);
     else if (message.tag === 'commit') {
-      const events = this.#uncommitted.splice(0).filter(([key]) => !`${key}`.startsWith(OTHER_KEY));
+      const events = this.#uncommitted.splice(0).filter(([key]) => !key.startsWith(OTHER_KEY));
       const transaction = { events, end: message.commitEndLsn as string };
       this.#note(() => this.#committed.push(transaction));
     }
