@@ -86,10 +86,22 @@ test('a simulated swarm draws every workload of a system', async () => {
   expect(drawn).toEqual(new Set(raft.clients.map(({ workload }) => workload)));
 });
 
+test.each([
+  ['etcd', 'reads', 'serializable', 'sessions'],
+  ['zookeeper', 'reads', 'local', 'sessions'],
+  ['mongodb', 'write-concern', '1', 'own-keys'],
+])('a swarm of %s uses %s=%s only with the workload %s', async (name, option, weak, tolerant) => {
+  const system = await loadSystem(name);
+  const tests = await Promise.all(Array.from({ length: 200 }, (_, seed) => drawOptions(system, {}, seed)));
+  const workloads = tests.filter(({ options }) => options?.[option] === weak).map(({ workload }) => workload);
+  expect(new Set(workloads)).toEqual(new Set([tolerant]));
+});
+
 const ALWAYS = ['register', 'set', 'counter'];
 
 test.each([
-  ['galera', {}, ['bank', 'unique-ids']],
+  ['galera', { isolation: 'repeatable-read' }, ['bank', 'unique-ids']],
+  ['galera', { isolation: 'read-committed' }, ['list-append', 'unique-ids']],
   ['galera', { isolation: 'serializable' }, ['bank', 'unique-ids']],
   ['postgresql', {}, ['bank', 'list-append', 'predicates', 'sessions']],
   ['postgresql', { isolation: 'repeatable-read' }, ['bank', 'list-append', 'predicates', 'sessions']],
