@@ -3,6 +3,7 @@ import * as v from 'valibot';
 import type { KnownViolation } from '../../harness/config.ts';
 import { leaves } from '../../harness/record/leaves.ts';
 import type { Result } from '../../harness/record/result.ts';
+import { covers } from '../../harness/report/trend/signature.ts';
 import { argumentsOf } from '../../harness/support/shell-words.ts';
 import type { System } from '../../harness/system.ts';
 
@@ -44,6 +45,11 @@ const PublishedBug = v.strictObject({
   shows: v.array(v.string()),
   /** The kinds of anomaly that this bug cannot cause. A run that reports one of them has found a different bug. */
   excludes: v.optional(v.array(v.string())),
+  /**
+   * The anomalies, in the form `checker/kind`, with which other bugs of the affected version may end a swarm first. A
+   * measurement lists them as known, so that the swarm goes on.
+   */
+  hiddenBy: v.optional(v.array(v.string())),
   /** Complete sentences that the page prints with the command, such as what triggers the bug. */
   note: v.optional(v.string()),
   /** Why Labrys does not find the bug, in complete sentences. The nightly configuration omits a bug with this field. */
@@ -109,7 +115,7 @@ export function runOf(
  * The first entry tolerates any violation in the bug's workload, because a bug usually causes several kinds of anomaly,
  * and an old version may have other bugs too. The second entry requires an identifying anomaly that all successful runs
  * showed. If they have none in common, it requires any violation from the checker that found the bug, because a nightly
- * run could otherwise find the bug and still fail. If the runs recorded no anomaly, the first entry is required instead.
+ * run could otherwise find the bug and still fail. If they have no checker in common either, the first entry is required instead.
  */
 export async function knownViolationsOf(bug: PublishedBug): Promise<readonly KnownViolation[]> {
   const prefix = await signatureOf(bug);
@@ -117,8 +123,9 @@ export async function knownViolationsOf(bug: PublishedBug): Promise<readonly Kno
     version === bug.affected && anomalies !== undefined ? [anomalies] : [],
   );
   const [first = []] = runs;
-  const required =
-    first.find((anomaly) => runs.every((run) => run.includes(anomaly))) ?? first[0]?.split('/')[0];
+  const required = [...first, ...first.map((anomaly) => anomaly.replace(/\/.*/, ''))].find((signature) =>
+    runs.every((run) => run.some((anomaly) => covers({ signature }, anomaly))),
+  );
   const common = { reason: bug.name, issue: bug.source, until: '9999-12-31' };
   if (required === undefined) return [{ ...common, signature: prefix, required: true }];
   return [
