@@ -17,6 +17,7 @@ const OPEN_MS = 5_000;
 /** How many of the workload's keys, and how many keys of filler rows, are looked up one by one in each index. */
 const SAMPLE = { keys: 100, filler: 20 };
 
+/** The most rows that a check reads in random order. */
 const MAX_RANDOM_READS = 20_000;
 
 const SCANS = ['seqscan', 'indexscan', 'indexonlyscan', 'bitmapscan'];
