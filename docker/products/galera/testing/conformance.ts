@@ -14,9 +14,8 @@ import system from '../system.ts';
  */
 export function galeraConformance(runtime: Runtime, { thorough }: { readonly thorough: boolean }): void {
   const galera = testCluster(system, runtime, { workload: 'bank', options: { constraints: 'triggers' } });
-  testWorkloads(galera);
-  testForms(galera);
 
+  // This test comes first, because the commands check every table that has rows, and only one table has the triggers.
   test(
     'after each maintenance command, the table agrees with its audit log on all servers',
     { timeout: 120_000 },
@@ -28,6 +27,8 @@ export function galeraConformance(runtime: Runtime, { thorough }: { readonly tho
     },
   );
 
+  testWorkloads(galera);
+  testForms(galera);
   if (!thorough) return;
 
   test('a killed server continues from its last transaction, and gets those that it has missed', async () => {
