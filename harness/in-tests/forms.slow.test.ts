@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
 import { scratch } from '../../test/integration/labrys.ts';
+import { loadSystem } from '../plan/plugins.ts';
 import { prepare } from '../plan/prepare.ts';
 import { divideRealSwarm } from '../plan/swarm/divide.ts';
 import { drawTest } from '../plan/swarm/draw-test.ts';
@@ -10,7 +11,6 @@ import type { TestOptions } from '../plan/test-options.ts';
 import { verdictBlock } from '../report/terminal.ts';
 import { runTest } from '../run/run-test.ts';
 import { shrinkRun } from '../run/shrink/shrink-run.ts';
-import definition from './testing/with-forms.ts';
 
 const system = fileURLToPath(new URL('testing/with-forms.ts', import.meta.url));
 const prepared = (options: TestOptions) =>
@@ -46,9 +46,10 @@ test('an unknown form is rejected', async () => {
 });
 
 test('two successive tests of a swarm on real nodes enable every form once', async () => {
+  const definition = await loadSystem(system);
   const tests = divideRealSwarm({ nemesis: 'swarm', workload: 'register', time: 60_000, seed: 5 });
   const drawn = await Promise.all(tests.map((one) => drawTest(definition, one, one.seed ?? 0)));
-  expect(drawn.flatMap(({ options }) => options.forms ?? []).toSorted()).toEqual(definition.forms.toSorted());
+  expect(drawn.flatMap(({ options }) => options.forms ?? []).toSorted()).toEqual(['copied', 'lazy', 'twice']);
 });
 
 test('a test stops as soon as a maintenance command has found wrong data', async () => {
