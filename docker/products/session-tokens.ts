@@ -39,7 +39,7 @@ export const forSessions =
 
 /**
  * The workload `sessions` for a system that is checked for sequential consistency. A swarm does not delete keys, because
- * that check can take minutes if a read of an absent key has several explanations.
+ * that check has run out of time, and it is easier if every value is written only once.
  */
 export const SEQUENTIAL_SESSIONS = { workload: 'sessions', variations: { deletes: ['0'] } };
 

@@ -11,7 +11,7 @@ import {
   slicesOf,
   strideOf,
 } from './ballast.ts';
-import type { Query, Session } from './sql-session.ts';
+import type { Query, Row, Session } from './sql-session.ts';
 import { columnsOf, type WorkloadTable } from './sql-variations.ts';
 
 /** A table with filler rows. Its `value` must accept and return an integer. */
@@ -96,6 +96,10 @@ export async function checkBallast(query: Query, table: BallastTable): Promise<v
   requireSlices(name, versions, stored);
 }
 
+/** Returns the number of filler rows that some slices must have, given their rows in `ballast_versions`. */
+export const expectedCountOf = (slices: readonly Row[]): number =>
+  slices.reduce((sum, { version }) => sum + SLICE / strideOf(Number(version)), 0);
+
 /** How many slices {@link countSlices} counts. */
 const COUNTED = 5;
 
@@ -107,7 +111,7 @@ export async function countSlices(query: Query, { name, key }: BallastTable, fir
   const range = `${key} BETWEEN ${keyOf(first * SLICE)} AND ${keyOf((first + COUNTED) * SLICE - 1)}`;
   const rows = await query(`SELECT version, (SELECT COUNT(*) FROM ${name} WHERE ${range}) AS found
     FROM ballast_versions WHERE slice BETWEEN ${first} AND ${first + COUNTED - 1}`);
-  const expected = rows.reduce((sum, { version }) => sum + SLICE / strideOf(Number(version)), 0);
+  const expected = expectedCountOf(rows);
   const found = Number(rows[0]?.['found']);
   if (found !== expected)
     throw new Violation(

@@ -3,7 +3,7 @@ import { linksBetween, orGiveUp } from '../shared/scenario-cluster.ts';
 
 /**
  * For each attempt, how many writes are sent at full speed, and for how long the node is cut off. Unless it loses its
- * connections in that time, TCP delivers what it has missed.
+ * connections in that time, TCP delivers the missed messages.
  */
 const ABSENCES = [
   { writes: 200, ms: 2500 },
@@ -14,8 +14,8 @@ const [RETURN_MS, POLL_MS] = [3000, 500];
 
 /**
  * Cuts off a follower while the clients write at full speed, so that it has to catch up in an unusual way, for example
- * from a snapshot. If its log then shows none of the system's rare paths for the first time, the scenario tries again
- * with a longer absence. In the end the follower may be killed, so that it must recover from what it has just received.
+ * from a snapshot. If its log then shows no new rare path, the scenario tries again
+ * with a longer absence. In the end the follower may be killed, so that it must recover from the newly received data.
  *
  * ```
  *   leader    ──┬ many writes ┬──────────────┬ many more writes ┬────────────────────────

@@ -21,7 +21,7 @@ export default defineSystem({
       about: 'the isolation level, which holds only among transactions on the same server',
       default: 'repeatable-read',
       choices: ['serializable', 'repeatable-read', 'read-committed'],
-      // Whoever asks for a workload with transactions wants to know about a particular level.
+      // A user who selects a workload with transactions wants to test a particular level.
       variations: (_, workload = '') =>
         ['list-append', 'predicates', 'bank'].includes(workload)
           ? []

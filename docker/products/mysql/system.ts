@@ -46,7 +46,7 @@ export default defineSystem({
       about: 'the isolation level of transactions, which holds only among those of one server',
       default: 'repeatable-read',
       choices: ['serializable', 'repeatable-read', 'read-committed'],
-      // Whoever asks for a workload with transactions wants to know about a particular level.
+      // A user who selects a workload with transactions wants to test a particular level.
       variations: ({ mode }, workload = '') =>
         ['list-append', 'predicates', 'bank'].includes(workload)
           ? []

@@ -201,7 +201,7 @@ async function subscribe(
     ...(isStreaming && version >= 14
       ? [`streaming = ${version >= 16 ? 'parallel' : 'on'}`, 'binary = true']
       : []),
-    // Version 15 has this parameter too, but a bug in Debian's 15.18 would leave most swarms undecided. See README.md.
+    // Version 15 has this parameter too, but a bug in Debian's 15.18 could leave a swarm undecided. See README.md.
     ...(settings.options['two-phase'] === 'on' && version >= 17 ? ['two_phase = true'] : []),
   ];
   const [host, port] = (primary.member ?? primary).address('sql').split(':');

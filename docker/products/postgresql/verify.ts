@@ -1,7 +1,7 @@
 /** Checks that every way of reading the workload's table gives the same result, and that its storage is intact. */
 import { type Node, type Random, type Settings, type SystemContext, Violation } from 'labrys';
-import { ignoreUnlessViolation, SLICE, strideOf } from '../ballast.ts';
-import { checkBallast } from '../sql-ballast.ts';
+import { ignoreUnlessViolation } from '../ballast.ts';
+import { checkBallast, expectedCountOf } from '../sql-ballast.ts';
 import type { Query, Session } from '../sql-session.ts';
 import { tableOf, type WorkloadTable } from '../sql-variations.ts';
 import { connectTo } from './connection.ts';
@@ -147,7 +147,7 @@ export async function underCursor(
   let running: Promise<unknown> | undefined;
   await inSnapshot(session, signal, async (query) => {
     const slices = await query('SELECT version FROM ballast_versions');
-    const expected = slices.reduce((sum, { version }) => sum + SLICE / strideOf(Number(version)), 0);
+    const expected = expectedCountOf(slices);
     await prefer(query, kinds);
     await query(
       `DECLARE filler CURSOR FOR SELECT FROM ${name} WHERE ${key} BETWEEN 'ballast-' AND 'ballast-9'`,
