@@ -3,6 +3,7 @@ import type { Random } from '../random.ts';
 import type { Phase } from '../record/plan.ts';
 import { modelsOf } from '../record/plan-models.ts';
 import type { Node } from '../runtime.ts';
+import { aftermathOf } from '../support/error-kinds.ts';
 import { hasFinalPhase, type Invocation, type OperationGenerator, type Source } from '../workload.ts';
 import { DefaultFinal } from './default-final.ts';
 import type { Load } from './load.ts';
@@ -33,7 +34,7 @@ export interface FinalPhaseRequest extends DriveRequest {
 
 /**
  * Runs the final phase, which ensures that a run can pass only if it has observed the system's final state. There are
- * four steps:
+ * five steps:
  *
  * 1. If there are more leaders than at the start, wait until the extra leaders have stepped down.
  * 2. Run the workload's final operations, or the operations of {@link DefaultFinal} if the workload has none.
@@ -41,6 +42,7 @@ export interface FinalPhaseRequest extends DriveRequest {
  * 4. If the leader changed during the run, read the keys that the new leader has not served itself. These reads use new
  *    clients, because the old clients may still be talking to the former leader. If there are several leaders, each new
  *    leader is queried, but it may reject keys that belong to the others.
+ * 5. Repeat each read that has ended with an error at the same node, until it succeeds or no fault explains the error.
  *
  * The judge can determine from the history whether a key was never read. Problems that can be detected only by querying
  * the leaders are recorded as a check that has no result.
@@ -134,10 +136,11 @@ export class FinalPhase {
     }
   }
 
-  /** Runs the final operations, and then reads any keys that are still unread (steps 2 to 4 of the final phase). */
+  /** Runs the final operations, and then reads any keys that are still unread (steps 2 to 5 of the final phase). */
   async run(phase: Phase, source: OperationGenerator<Operations>): Promise<void> {
     const { plan, load, time, signal } = this.#request;
-    const deadline = time.now() + (phase.seconds ?? patienceSeconds) * 1e9;
+    const began = time.now();
+    const deadline = began + (phase.seconds ?? patienceSeconds) * 1e9;
     await load.run(phase, this.#keys.follow(source), signal);
     // Do not retry any reads if the workload checks user-defined properties. Such a workload repeats its own checks,
     // and the user's commands must not run twice.
@@ -149,6 +152,25 @@ export class FinalPhase {
       this.#clientsAt = leader.name;
       load.replaceClients(() => leader);
       await load.run(phase, this.#keys.follow(untilAnswered(reads)), signal);
+    }
+    if (plan.faults.length > 0) await this.#untilErrorsStop(phase, began);
+  }
+
+  /** Reveals a node that can no longer read some keys, although the other nodes can. `began` is the start of the phase. */
+  async #untilErrorsStop(phase: Phase, began: number): Promise<void> {
+    const { system, load, nodes, time, signal } = this.#request;
+    const end = began + aftermathOf(system.electionSeconds);
+    this.#clientsAt = undefined;
+    for (let isLast = time.now() > end; !isLast && !signal.aborted;) {
+      const failing = nodes.filter(({ name }) => this.#keys.erred.get(name)?.size);
+      if (failing.length === 0) return;
+      await time.sleep(pauseMs, signal).catch(() => {});
+      isLast = time.now() > end;
+      for (const node of failing) {
+        const reads = [...(this.#keys.erred.get(node.name)?.values() ?? [])];
+        load.replaceClients(() => node);
+        await load.run({ ...phase, seconds: roundSeconds }, this.#keys.follow(untilAnswered(reads)), signal);
+      }
     }
   }
 

@@ -53,7 +53,7 @@ async function twice(f: string, behavior: Behavior, more: Partial<Script> = {}) 
     clients: 1,
     phases: [main()],
     source: () => repeating(f, 2, seen),
-    onEnd: ({ invokedAt, isRead, error }) => !isRead && !error && acknowledged.push(msOf(invokedAt)),
+    onWrite: (_, invokedAt) => acknowledged.push(msOf(invokedAt)),
     perform: (_, call, connection) => (
       connections.add(connection),
       call.value === 0 ? behavior(call, connection) : 7

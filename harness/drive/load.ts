@@ -25,14 +25,13 @@ import {
   type OutcomeCounts,
 } from './outcome-recorder.ts';
 import { PendingOperations } from './pending-operations.ts';
-import type { EndedOperation } from './lasting-refusals.ts';
 import { RunningPhase } from './running-phase.ts';
 import type { Triggers } from './triggers.ts';
 import { ClientSession, Sessions, type SessionRules } from './sessions.ts';
 import type { SuspectNodes } from './suspect-nodes.ts';
 import { TargetedReads } from './targeted-reads.ts';
 import { messageOf, withTimeout } from './timeout.ts';
-import { CONNECT, WorkingOperations } from './working-operations.ts';
+import { CONNECT, type Failure, type WorkingOperations } from './working-operations.ts';
 
 export interface Counts extends OutcomeCounts {
   /** The number of scheduled operations that were dropped because all clients were busy. */
@@ -53,7 +52,8 @@ const TOKEN_UNUSED =
 
 const NO_NEW_TOKEN = 'the client discarded its session token and returned without setting a new one';
 
-const NOTHING_RECEIVED = 'the consumer received nothing';
+const NOTHING_RECEIVED: Failure = { kind: 'fruitless', message: 'the consumer received nothing' };
+const NOT_WITHDRAWN: Failure = { kind: 'fruitless', message: 'the queue declined it' };
 
 export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientMistakesOptions {
   readonly nodes: readonly Node[];
@@ -75,14 +75,20 @@ export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientM
   readonly sessions?: SessionRules | undefined;
   /** The names of the operations that take elements from a queue. See {@link Workload.takes}. */
   readonly takes?: readonly string[] | undefined;
+  /** The name of the operation that cancels a job. */
+  readonly withdrawal?: string | undefined;
+  /** See {@link Workload.hasProperties}. */
+  readonly hasProperties?: boolean | undefined;
+  /** Receives the outcome of every operation, and of every attempt to open a client. */
+  readonly working: WorkingOperations;
   readonly recorder: Recorder;
   /** Returns whether any fault has been injected so far, in which case errors may be due to the fault. */
   readonly hadFaults: () => boolean;
   readonly random: Random;
   readonly triggers: Triggers;
   readonly suspects: SuspectNodes;
-  /** Called for each operation that has ended. */
-  readonly onEnd?: (operation: EndedOperation) => void;
+  /** Called for each write that has been acknowledged, with the time of its invocation. */
+  readonly onWrite?: (f: string, invokedAt: number) => void;
 }
 
 /**
@@ -128,8 +134,6 @@ export class Load {
     },
     () => this.#assignNodes(),
   );
-  /** Tracks which operations work at which nodes. Opening a client counts as the operation `connect`. */
-  readonly working = new WorkingOperations();
   #phase: RunningPhase | undefined;
   #failure: Error | undefined;
   /** The number of operations that were dropped because all clients were busy. See {@link Counts.shed}. */
@@ -351,9 +355,20 @@ export class Load {
   }
 
   #connect(worker: ClientWorker): void {
+    const track = (failure?: Failure): void => {
+      const [{ node, process }, now] = [worker, this.#time.now()];
+      this.#request.working.add({
+        name: CONNECT,
+        node: node.name,
+        process,
+        invokedAt: now,
+        endedAt: now,
+        failure,
+      });
+    };
     const onOpen = (): void => {
       this.#errors.connected();
-      this.#track(CONNECT, worker.node.name, this.#time.now());
+      track();
       this.#request.programs?.started(worker);
       this.#onIdle(worker);
     };
@@ -361,7 +376,7 @@ export class Load {
       this.#countError('connect', error);
       const { name } = worker.node;
       if (!this.#request.programs) this.#errors.notConnected(name, error, this.#request.hadFaults());
-      this.#track(CONNECT, name, this.#time.now(), messageOf(error), true);
+      track({ kind: 'refusal', message: messageOf(error) });
       this.#request.programs?.started(worker, error);
       this.#sessions?.mayMove(worker, 'failure');
     });
@@ -535,14 +550,16 @@ export class Load {
     const isNoEffect =
       isNotApplied(error) || (operation.requests.areAllUnsent && !(error instanceof ClientFailure));
     const isLate = operation.ended;
-    operation.isRefused =
-      isNormalRefusal(error) ||
-      this.#request.expectedErrors?.some((one) => messageOf(error).search(one) >= 0) === true;
+    operation.isRefused = isNormalRefusal(error) || this.#isExpected(messageOf(error));
     this.#errors.classify(error, isNoEffect || operation.isRead);
     if (!isLate) this.#countError(operation.f, error);
     if (isNoEffect) this.#onNoEffect(operation, messageOf(error));
     else if (isLate) this.#onLateAnswer(operation, 'info', undefined, messageOf(error));
     else this.#abandon(operation, messageOf(error));
+  }
+
+  #isExpected(message: string): boolean {
+    return this.#request.expectedErrors?.some((one) => message.search(one) >= 0) === true;
   }
 
   /** Handles an operation that has definitely failed. The worker keeps its client, and continues after a pause. */
@@ -663,15 +680,13 @@ export class Load {
     }
     this.#pending.delete(operation);
     this.#targetedReads.onEnd(operation, type);
-    const { process, node, f, key, value, isRead } = operation;
+    const { process, node, f, key, isRead } = operation;
     const invokedAt = operation.deadline - this.#request.deadlineMs * 1e6;
-    // A consumer that no longer receives anything does not work either, although its calls succeed.
-    const isEmpty =
-      this.#request.takes?.includes(f) && (output === null || (Array.isArray(output) && output.length === 0));
-    if (type !== 'ok') this.#track(f, node, invokedAt, error ?? '', operation.isRefused);
-    else this.#track(f, node, invokedAt, isEmpty ? NOTHING_RECEIVED : undefined, true);
-    if (type === 'ok' && !isRead) this.#request.triggers.happened(`${f} was acknowledged`, node);
-    this.#request.onEnd?.({ f, isRead, invokedAt, process, node, key, value, error });
+    const hasHandledError = this.#track(operation, invokedAt, type, output, error);
+    if (type === 'ok' && !isRead) {
+      this.#request.triggers.happened(`${f} was acknowledged`, node);
+      this.#request.onWrite?.(f, invokedAt);
+    }
     try {
       this.#phase?.source.observe?.({
         process,
@@ -680,7 +695,7 @@ export class Load {
         key,
         ...(type === 'ok' && { value: output }),
         ...(operation.isRefused && { isRefused: true }),
-        ...(type === 'fail' && operation.requests.areAllUnsent && { isUnsent: true }),
+        ...(hasHandledError && { hasHandledError }),
       });
     } catch (cause) {
       this.#failRun(cause);
@@ -689,10 +704,53 @@ export class Load {
     return true;
   }
 
-  /** Notes an outcome in {@link working}. It is a success unless `error` is given. */
-  #track(f: string, node: string, invokedAt: number, error?: string, isNormal = false): void {
-    if (error === undefined) this.working.succeeded(f, node, invokedAt, this.#request.hadFaults());
-    else this.working.failed(f, node, invokedAt, this.#time.now(), error, isNormal);
+  /**
+   * Passes the outcomes of an operation and of its requests to {@link LoadRequest.working}. Returns whether the client
+   * has overcome an error, which the history would not show.
+   */
+  #track(operation: Operation, invokedAt: number, type: Outcome, output: unknown, error = ''): boolean {
+    const { working, hasProperties } = this.#request;
+    const { f, node, process, key, value, isRead, isRefused, details } = operation;
+    const endedAt = this.#time.now();
+    const isAnswered = type === 'ok' || details?.isProperAnswer === true;
+    const failure: Failure | undefined = isAnswered
+      ? this.#fruitless(f, output)
+      : { kind: isRefused ? 'refusal' : 'error', message: error };
+    working.add({
+      name: f,
+      node,
+      invokedAt,
+      endedAt,
+      failure,
+      process: isRead || type === 'info' ? undefined : process,
+      // An application's keys are used only a few times, and its actions may compete for them.
+      key: isRead || hasProperties ? undefined : key,
+      value: isRead ? undefined : value,
+    });
+    let hasHandledError = false;
+    for (const request of details?.requests ?? []) {
+      const { name, failure: given } = request;
+      const own = given && this.#isExpected(given.message) ? { ...given, kind: 'refusal' as const } : given;
+      working.add({ name, node: request.node, invokedAt, endedAt, failure: own, isRequest: true });
+      if (!isAnswered || own?.kind !== 'error') continue;
+      this.#errors.handled({
+        what: f,
+        node: request.node,
+        time: invokedAt,
+        until: endedAt,
+        message: own.message,
+      });
+      hasHandledError = true;
+    }
+    return hasHandledError;
+  }
+
+  /** A consumer that no longer receives anything does not work, and neither does a queue that cancels no job. */
+  #fruitless(f: string, output: unknown): Failure | undefined {
+    const { takes, withdrawal } = this.#request;
+    if (f === withdrawal) return output === false ? NOT_WITHDRAWN : undefined;
+    const isEmpty = output === null || (Array.isArray(output) && output.length === 0);
+    return isEmpty && takes?.includes(f) ? NOTHING_RECEIVED : undefined;
   }
 
   #failRun(cause: unknown): void {

@@ -3,6 +3,7 @@ import { isMistake, isViolation, withCauses } from '../support/inspect-error.ts'
 import type { Time } from '../time.ts';
 import { isNotApplied } from './operation.ts';
 import { explain, messageOf } from './timeout.ts';
+import { CONNECT } from './working-operations.ts';
 
 /** The number of calls that must fail in the same way before the run is aborted. */
 const LEAST_CALLS = 50;
@@ -27,9 +28,13 @@ export const isNormalRefusal = (error: unknown): boolean =>
   (isNotApplied(error) || (error instanceof Error && error.name === 'RoutineError')) &&
   !withCauses(error).some(({ code, unexpected }) => unexpected || CONNECTION_FAILURE.test(String(code)));
 
-interface ConnectionError {
+/** An error that the history does not show. It happened between `time` and `until`, which are in nanoseconds. */
+interface HiddenError {
+  /** The name of the operation, or `connect`. */
+  readonly what: string;
   readonly node: string;
   readonly time: number;
+  readonly until: number;
   readonly message: string;
 }
 
@@ -60,7 +65,7 @@ export class OperationErrors {
   readonly #operations = new Map<string, OperationCount>();
   readonly #unexpected = new Set<string>();
   readonly #routine = new Set<string>();
-  readonly #ofConnections: ConnectionError[] = [];
+  readonly #hidden: HiddenError[] = [];
   readonly #violating = new Set<string>();
   readonly #inexcusable = new Set<string>();
   #ok = 0;
@@ -117,22 +122,31 @@ export class OperationErrors {
     const message = messageOf(error);
     if (!isViolation(error) && !soundsLikeDamage(message) && (hadFaults || isNormalRefusal(error))) return;
     if (isViolation(error)) this.classify(error, true);
-    if (this.#ofConnections.length < MAX_CLASSIFIED)
-      this.#ofConnections.push({ node, time: this.#time.now(), message });
+    const time = this.#time.now();
+    this.handled({ what: CONNECT, node, time, until: time, message });
+  }
+
+  /**
+   * Notes an error that a client has overcome. If there are too many, those in the middle of the run are dropped,
+   * because faults are most likely to explain them.
+   */
+  handled(error: HiddenError): void {
+    if (this.#hidden.push(error) > MAX_CLASSIFIED)
+      this.#hidden.splice(MAX_CLASSIFIED / 4, MAX_CLASSIFIED / 2);
   }
 
   /** The messages that {@link classify} has noted, as details for the annotation that ends the run. */
   get classified(): {
     unexpectedErrors?: string[];
     routineErrors?: string[];
-    connectionErrors?: ConnectionError[];
+    hiddenErrors?: HiddenError[];
     violatingErrors?: string[];
     inexcusableErrors?: string[];
   } {
     return {
       ...(this.#unexpected.size > 0 && { unexpectedErrors: [...this.#unexpected] }),
       ...(this.#routine.size > 0 && { routineErrors: [...this.#routine] }),
-      ...(this.#ofConnections.length > 0 && { connectionErrors: this.#ofConnections }),
+      ...(this.#hidden.length > 0 && { hiddenErrors: this.#hidden }),
       ...(this.#violating.size > 0 && { violatingErrors: [...this.#violating] }),
       ...(this.#inexcusable.size > 0 && { inexcusableErrors: [...this.#inexcusable] }),
     };

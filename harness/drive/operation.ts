@@ -6,6 +6,15 @@ import type { Afterwards, Invocation } from '../workload.ts';
 import type { ClientWorker } from './client-worker.ts';
 import { HttpRequests } from './http-requests.ts';
 import type { ClientSession } from './sessions.ts';
+import type { Attempt } from './working-operations.ts';
+
+/** What an adapter knows about a call of the user's code, beyond its outcome. */
+export interface CallDetails {
+  /** The requests that have ended during the call. The name of a request is the same in every call. */
+  readonly requests: readonly Pick<Attempt, 'name' | 'node' | 'failure'>[];
+  /** True if the call had no effect, but the user has declared that this is a proper answer. */
+  readonly isProperAnswer?: boolean;
+}
 
 /** An operation that a worker has invoked, with the state that the driver keeps while it is pending. */
 export class Operation {
@@ -42,6 +51,7 @@ export class Operation {
   ended = false;
   /** True if the system declined the operation in the normal course of its work. */
   isRefused = false;
+  details: CallDetails | undefined;
   #controller: AbortController | undefined;
   #abortedFor: string | undefined;
 
@@ -122,6 +132,10 @@ export class ClientCall implements Call {
   /** The seed of the choices of {@link form}, for a client that has to make them in another thread. */
   get formSeed(): number {
     return this.#operation.formSeed;
+  }
+
+  noteDetails(details: CallDetails): void {
+    this.#operation.details = details;
   }
 
   /** Records that the client has chosen a form. */

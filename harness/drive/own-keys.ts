@@ -1,5 +1,6 @@
 import type { Operations } from 'knossos-js';
 import type { Call, Client, ClientBinding } from '../client.ts';
+import type { CallDetails, ClientCall } from './operation.ts';
 
 type Method = (call: Call) => Promise<unknown>;
 
@@ -49,10 +50,11 @@ export function withOwnKeys(binding: ClientBinding, run: string): ClientBinding 
               session: call.session,
               answeredBy: call.answeredBy,
               form: call.form,
+              noteDetails: (details: CallDetails) => (call as ClientCall).noteDetails(details),
               get signal() {
                 return call.signal;
               },
-            });
+            } as Call);
             if (isTransaction) return renameSteps(output, shorten);
             return call.key === undefined ? ownKeys(output) : output;
           };

@@ -55,9 +55,10 @@ async function checked(given: Given) {
     while (source.next({} as never) !== 'done' && time.now() < (10 + loadSeconds) * 1e9) {
       await time.sleep(490);
       const now = { seconds: time.now() / 1e9 - 10, killed, down: nemesis.downNodes[0]?.node };
-      if (serves(now)) check.onEnd({ process: 0, node: 'n1', f: 'write', invokedAt: time.now() });
+      if (serves(now)) check.onWrite('write', time.now());
     }
   };
+  const faults = { hadFaults: () => true, healedAt: () => nemesis.healedAt.at(-1) ?? -Infinity };
   const check = new RecoveryCheck({
     plan: {
       ...basePlan,
@@ -78,13 +79,14 @@ async function checked(given: Given) {
         found.push(details.kind ?? name),
     },
     nemesis,
-    working: new WorkingOperations(),
+    ...faults,
+    working: new WorkingOperations(faults),
     runLoad,
     ...given.request,
   } as unknown as RecoveryCheckRequest);
   for (const [seconds, name = 'write', node] of writes) {
     nemesis.downNodes = node === undefined ? [] : [{ node, since: 1e9 }];
-    check.onEnd({ process: 0, node: 'n1', f: name, invokedAt: seconds * 1e9 });
+    check.onWrite(name, seconds * 1e9);
   }
   nemesis.downNodes = [];
   await time.run(async () => {
@@ -110,7 +112,7 @@ test.each<readonly [string, Given, string]>([
     '',
   ],
   ['the machine is overloaded', { slowdown: 17 }, 'checked'],
-  ['a write has succeeded since the last fault', { writes: [[9.5], [3]] }, ''],
+  ['a single write has succeeded since the last fault', { writes: [[9.5], [3]] }, 'no recovery'],
   ['it has never recovered before', { writes: [[1]] }, 'checked'],
   ['it has never recovered before, in the simulation', { writes: [[1]], runtime: 'sim' }, 'no recovery'],
   ['no write has ever succeeded', { writes: [], runtime: 'sim' }, ''],

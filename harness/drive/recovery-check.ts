@@ -2,13 +2,12 @@ import type { Operations } from 'knossos-js';
 import type { Phase } from '../record/plan.ts';
 import type { OperationGenerator } from '../workload.ts';
 import type { Node } from '../runtime.ts';
-import { aftermathOf, isNoAnswer, LATE_ANSWER_NS } from '../support/error-kinds.ts';
+import { aftermathOf, isNoAnswer, LATE_ANSWER_NS, soundsLikeRateLimit } from '../support/error-kinds.ts';
 import type { ClientPrograms } from './client-programs.ts';
 import type { Nemesis } from './nemesis.ts';
 import { extendedWhileBusy, isOverloaded } from './ready.ts';
-import { LastingRefusals, type EndedOperation } from './lasting-refusals.ts';
 import type { DriveRequest } from './request.ts';
-import { CONNECT, type BrokenOperation, type WorkingOperations } from './working-operations.ts';
+import { CONNECT, type Suspicion, type WorkingOperations } from './working-operations.ts';
 
 /**
  * A system that acknowledges no write for this long is considered not to have recovered. The limit is extended on a
@@ -29,10 +28,24 @@ const pollMs = 20;
 const catchUpMs = 1000;
 /** An operation is no longer waited for if it has not been tried for this long, in addition to its deadline. */
 const untriedMs = 2000;
-/** An operation counts as broken only if it has failed this many times in a row. */
-const leastFailures = 5;
-/** Errors have stopped once this many operations have succeeded since the last one, and this much time has passed. */
+/** A run in which no write has succeeded is bad news if this many have been tried. */
+const leastFailedWrites = 10;
+/** Errors have stopped once this many operations have been answered since the last one, and this much time has passed. */
 const withoutErrors = { operations: 50, ns: 1e9 };
+/** If there are no errors after the faults, a slow load does not have to wait for more operations after this time. */
+const calmNs = 3e9;
+/**
+ * Each action of an application, and each of its requests, must be answered this many times at each node. A single
+ * success would not reveal a connection pool in which only some of the connections are broken.
+ */
+const callsPerNode = 30;
+/**
+ * The load that tells a rate limit or a slow recovery from a system that stays broken. Its rounds last long enough
+ * together for a quota per minute to be renewed.
+ */
+const gentle = { perSecond: 2, seconds: 15, rounds: 5 };
+/** How long the load goes on for an action or a driver command that has not ended once since the faults. */
+const slowCallSeconds = 60;
 /** Errors that do not stop are recorded for this long after the time in which a fault explains them. */
 const pastAftermathNs = 3e9;
 
@@ -40,20 +53,21 @@ export interface RecoveryCheckRequest extends DriveRequest {
   readonly nemesis: Nemesis;
   readonly programs?: ClientPrograms | undefined;
   readonly working: WorkingOperations;
+  /** Returns the time at which a fault was last healed, or at which the nodes that had crashed were ready again. */
+  readonly healedAt: () => number;
   readonly runLoad: (phase: Phase, source: OperationGenerator<Operations>) => Promise<void>;
   readonly stopLoad: () => void;
 }
 
 /**
- * Checks that the cluster has recovered from its faults after the main phase.
+ * Checks that the system has recovered from its faults, by continuing the load of the main phase.
  *
- * - At least one write must succeed.
+ * - At least one write must succeed, unless the system is an application, which may have sold out.
  * - If {@link Plan.outages} is set, each node is killed once, and the other nodes must acknowledge a write without it.
  *   A node that appears to work may have stopped taking part in elections or replication, which becomes visible only
  *   when another node is missing.
- * - Every kind of operation that worked before must work again, at as many nodes as before. Otherwise the run is
- *   undecided.
- * - Refusals must not become the rule, whether at a node or for one key, client or feature ({@link LastingRefusals}).
+ * - Everything that worked before must work again ({@link WorkingOperations}). Otherwise the run is undecided. An
+ *   application, or a system that has a rate limit, gets a second chance under a gentle load.
  * - Errors must stop. The load goes on until they do, or until the faults no longer explain them.
  *
  * A failure counts as a violation only if the same run shows that the system can do better. That is the case if the
@@ -63,14 +77,11 @@ export interface RecoveryCheckRequest extends DriveRequest {
  */
 export class RecoveryCheck {
   readonly #request: RecoveryCheckRequest;
-  readonly #refused = new LastingRefusals();
   #writes = 0;
   /** The time at which the check began. */
   #began = 0;
   /** The time at which the latest acknowledged write was invoked. */
   #lastWriteAt = -Infinity;
-  /** The time at which the nodes that had crashed were ready again. */
-  #restartedAt = -Infinity;
   /** The operation names of all writes that have been acknowledged. */
   readonly #names = new Set<string>();
   /**
@@ -87,11 +98,8 @@ export class RecoveryCheck {
     this.#request = request;
   }
 
-  /** Called for each operation that has ended. */
-  onEnd(operation: EndedOperation): void {
-    const { f: name, invokedAt, isRead, error } = operation;
-    this.#refused.add(operation, this.#request.nemesis.hadFaults, this.#healedAt);
-    if (isRead || error !== undefined) return;
+  /** Called for each write that has been acknowledged. */
+  onWrite(name: string, invokedAt: number): void {
     this.#writes++;
     this.#names.add(name);
     this.#lastWriteAt = Math.max(this.#lastWriteAt, invokedAt);
@@ -100,14 +108,6 @@ export class RecoveryCheck {
       const names = this.#withoutNode.get(node) ?? new Map<string, number>();
       this.#withoutNode.set(node, names.set(name, invokedAt));
     }
-  }
-
-  /** Records that these nodes have been restarted after a crash, which the system must recover from like a fault. */
-  onRestarted(nodes: readonly string[]): void {
-    const { recorder, time } = this.#request;
-    const names = [...new Set(nodes)];
-    this.#restartedAt = time.now();
-    recorder.annotate('restarted', `${names.join(', ')} restarted after crashing`, { nodes: names });
   }
 
   /**
@@ -154,35 +154,44 @@ export class RecoveryCheck {
    * healed, and all nodes must be ready.
    */
   async run(phase: Phase, source: OperationGenerator<Operations>): Promise<void> {
-    const { plan } = this.#request;
-    // Skip the check for applications, which may legitimately reject all further actions, for example because they are
-    // out of stock.
-    if (this.#request.workload.hasProperties) return;
-    if (this.#request.signal.aborted || (this.#writes === 0 && !this.#hasTriedWrites)) return;
-    this.#began = this.#request.time.now();
+    const { plan, workload, system, working, time, signal } = this.#request;
+    if (signal.aborted || (this.#writes === 0 && !this.#hasTriedWrites)) return;
+    this.#began = time.now();
     const hasFaults = plan.faults.length > 0;
-    // Without faults, the verdict already says so if no write has ever succeeded.
-    if (!hasFaults && this.#writes === 0) return;
-    const outages = plan.outages && !this.#request.system.needsEveryNode ? await this.#nodesToKill() : [];
+    const isStore = !workload.hasProperties;
+    // The verdict already says so if no action has ever succeeded, or no write although there were no faults.
+    if (this.#writes === 0 && !(hasFaults && isStore)) return;
+    const outages = plan.outages && isStore && !system.needsEveryNode ? await this.#nodesToKill() : [];
     const isWell =
-      this.#lastWriteAt > this.#healedAt &&
-      this.#broken().length === 0 &&
-      !this.#mayStillErr &&
-      !this.#mayStillRefuse;
+      (!isStore || this.#lastWriteAt > this.#healedAt) &&
+      !this.#needsMoreCalls &&
+      this.#suspicions.length === 0 &&
+      !this.#mayStillErr;
     if (outages.length === 0 && isWell) return;
+    const seconds = this.#extended(isStore ? recoverySeconds : (this.#aftermathNs + pastAftermathNs) / 1e9);
+    let problems: readonly Suspicion[] = [];
     let mayWork = await this.#withLoad(phase, source, async () => {
-      const seconds = this.#extended(recoverySeconds);
-      if (hasFaults && !(await this.#acknowledgesWrite(seconds))) {
+      if (hasFaults && isStore && !(await this.#acknowledgesWrite(seconds))) {
         this.recordFailure(`no write succeeded within ${seconds} s after all faults were healed`);
         return false;
       }
       for (const node of outages) if (!(await this.#toleratesLossOf(node))) return false;
-      if (await this.#untilAllWork(seconds)) await this.#untilRefusalsStop(seconds);
-      return await this.#untilErrorsStop();
+      if (!isStore) await this.#until(() => !working.hasUntried, slowCallSeconds);
+      problems = await this.#untilAllWork(seconds);
+      return await this.#until(() => !this.#mayStillErr);
     });
     // Requests that hang become errors only at their deadlines, which may pass while the load is ending.
     while (mayWork && this.#mayStillErr)
-      mayWork = await this.#withLoad(phase, source, () => this.#untilErrorsStop());
+      mayWork = await this.#withLoad(phase, source, () => this.#until(() => !this.#mayStillErr));
+    const getsMoreTime = ({ name, error }: Suspicion): boolean =>
+      name !== undefined && (!isStore || soundsLikeRateLimit(error));
+    // If a whole operation is failing, so are its keys and clients.
+    const [first] = problems.toSorted((a, b) => Number(a.name === undefined) - Number(b.name === undefined));
+    if (first && !getsMoreTime(first)) this.#report(first, `${seconds} s`);
+    else if (first && mayWork)
+      await this.#withLoad({ ...phase, perSecond: gentle.perSecond }, source, () =>
+        this.#untilWorkGently(problems),
+      );
   }
 
   /** Generates load until `watch` has ended, and resolves with its result when the last operation has ended too. */
@@ -210,93 +219,118 @@ export class RecoveryCheck {
     }
   }
 
-  /** Waits until errors have stopped or are no longer explained. Returns false if the load cannot go on. */
-  async #untilErrorsStop(): Promise<boolean> {
+  /**
+   * Waits until a condition holds, but at most for the given time. Returns false if the load cannot go on, in which case
+   * nothing can be concluded.
+   */
+  async #until(holds: () => boolean, seconds = Infinity): Promise<boolean> {
     const { time, signal } = this.#request;
+    const end = time.now() + seconds * 1e9;
     while (!signal.aborted && !this.#exhausted) {
-      if (!this.#mayStillErr) return true;
+      if (holds() || time.now() >= end) return true;
       await time.sleep(pollMs, signal).catch(() => {});
     }
     return false;
   }
 
   get #healedAt(): number {
-    return Math.max(this.#restartedAt, this.#request.nemesis.healedAt.at(-1) ?? -Infinity);
+    return this.#request.healedAt();
+  }
+
+  get #aftermathNs(): number {
+    return aftermathOf(this.#request.system.electionSeconds);
   }
 
   /** True if many writes have been tried, so that a run without a successful one is bad news. */
   get #hasTriedWrites(): boolean {
     const { working, workload } = this.#request;
-    return working.failuresExcept([CONNECT, ...(workload.reads ?? [])]) >= 2 * leastFailures;
+    return working.failuresExcept([CONNECT, ...(workload.reads ?? [])]) >= leastFailedWrites;
   }
 
   /** True if errors have occurred since the last fault, and it is too early to tell whether they have stopped. */
   get #mayStillErr(): boolean {
-    const { working, time, system } = this.#request;
-    const { invokedAt, endedAt, successesSince, message } = working.lastError;
+    const { working, time } = this.#request;
+    const { invokedAt, endedAt, message } = working.lastError;
     // It takes longer to learn that a request was lost than that it failed.
     const delayNs = isNoAnswer(message) ? endedAt - invokedAt + LATE_ANSWER_NS : 0;
     // A timeout at the very end of the load may be a slow response, or the first sign that requests are being lost.
     const explainedUntil = Math.max(
-      this.#healedAt + aftermathOf(system.electionSeconds),
+      this.#healedAt + this.#aftermathNs,
       delayNs > 0 ? this.#began : -Infinity,
     );
     return (
       invokedAt >= this.#healedAt &&
       time.now() < explainedUntil + pastAftermathNs + delayNs &&
-      (successesSince < withoutErrors.operations || time.now() < endedAt + withoutErrors.ns)
+      (working.withoutError < withoutErrors.operations || time.now() < endedAt + withoutErrors.ns)
     );
   }
 
-  get #mayStillRefuse(): boolean {
-    const { plan, time } = this.#request;
-    return this.#refused.areInDoubt(time.now() - (plan.deadlineMs + untriedMs) * 1e6);
+  /** True if too little has been tried since the faults were healed to tell whether it works. */
+  get #needsMoreCalls(): boolean {
+    const { working, workload, time } = this.#request;
+    if (this.#healedAt === -Infinity) return false;
+    const elapsed = time.now() - Math.max(this.#began, this.#healedAt);
+    if (!workload.hasProperties) return working.withoutError < withoutErrors.operations && elapsed < calmNs;
+    const since = elapsed < untriedMs * 1e6 ? -Infinity : time.now() - untriedMs * 1e6;
+    return (
+      working.hasUntried || (working.fewestWithoutError(since) < callsPerNode && elapsed < this.#aftermathNs)
+    );
   }
 
-  /** Waits until operations succeed as they used to, and records it if they do not within the given time. */
-  async #untilRefusalsStop(seconds: number): Promise<void> {
-    const { system, time, signal } = this.#request;
-    const since = time.now();
-    while (this.#mayStillRefuse && time.now() < since + seconds * 1e9) {
-      if (signal.aborted || this.#exhausted) return;
-      await time.sleep(pollMs, signal).catch(() => {});
+  /** Everything that does not work. For an application, the verdict itself names an action that has never worked. */
+  get #suspicions(): readonly Suspicion[] {
+    const { working, workload } = this.#request;
+    return working.suspicions().filter(({ before }) => before !== undefined || !workload.hasProperties);
+  }
+
+  /** Waits until everything works again. Returns what does not within the given time. */
+  async #untilAllWork(seconds: number): Promise<readonly Suspicion[]> {
+    const { plan, workload, time } = this.#request;
+    const began = time.now();
+    const isTried = ({ failedAt, name }: Suspicion): boolean =>
+      time.now() < Math.max(name === undefined ? 0 : began, failedAt) + (plan.deadlineMs + untriedMs) * 1e6;
+    const isLasting = ({ isSignificant, failedAt, since }: Suspicion): boolean =>
+      isSignificant && failedAt >= Math.max(since, this.#healedAt) + this.#aftermathNs;
+    const allWork = (): boolean => !this.#needsMoreCalls && !this.#suspicions.some(isTried);
+    if (!(await this.#until(allWork, seconds))) return [];
+    return this.#suspicions.filter((one) => {
+      // A key that stays locked counts even if the workload has moved on to other keys.
+      if (one.name === undefined) return isLasting(one);
+      return isTried(one) && (isLasting(one) || workload.hasProperties);
+    });
+  }
+
+  /** Waits until the problems are gone for a whole round of the gentle load, and records it if one of them stays. */
+  async #untilWorkGently(problems: readonly Suspicion[]): Promise<boolean> {
+    const namesakesOf = (one: Suspicion): readonly Suspicion[] =>
+      problems.filter(({ name }) => name !== undefined && name === one.name);
+    let left = problems;
+    for (let round = 0; round < gentle.rounds && left.length > 0; round++) {
+      this.#request.working.forgetRecent();
+      if (!(await this.#until(() => false, gentle.seconds))) return false;
+      left = this.#suspicions.filter((one) => namesakesOf(one).length > 0);
     }
-    const problem = this.#refused.problem(this.#healedAt + aftermathOf(system.electionSeconds));
-    if (problem !== undefined)
-      this.#doubt(
-        `${problem.what} after all faults were healed, although they had succeeded earlier. The last error was “${problem.error?.slice(0, 200)}”. If the system needs more time to recover, raise its \`electionSeconds\``,
-      );
+    const problem = left.find((one) => [one, ...namesakesOf(one)].some(({ isSignificant }) => isSignificant));
+    const { rounds, seconds, perSecond } = gentle;
+    if (problem) this.#report(problem, `${rounds * seconds} s with only ${perSecond} operations per second`);
+    return true;
   }
 
-  #broken(): readonly BrokenOperation[] {
-    return this.#request.working.broken(this.#healedAt);
-  }
-
-  /**
-   * Waits until every kind of operation works again. If one does not within the given time, this method records that and
-   * returns false.
-   */
-  async #untilAllWork(seconds: number): Promise<boolean> {
-    const { plan, time, signal } = this.#request;
-    const since = time.now();
-    const isTried = ({ failedAt }: BrokenOperation): boolean =>
-      time.now() < Math.max(since, failedAt) + (plan.deadlineMs + untriedMs) * 1e6;
-    while (time.now() < since + seconds * 1e9) {
-      if (!this.#broken().some(isTried) || signal.aborted || this.#exhausted) return true;
-      await time.sleep(pollMs, signal).catch(() => {});
-    }
-    const broken = this.#broken().find((one) => isTried(one) && one.failures >= leastFailures);
-    if (broken === undefined) return true;
-    const { name, nodes, workedAt, error } = broken;
-    const where = new Intl.ListFormat('en-GB').format(nodes);
+  #report({ what, before, error, isRefusal }: Suspicion, waited: string): void {
+    const { plan, workload } = this.#request;
+    const when = plan.faults.length > 0 ? 'all faults were healed' : 'the load should have ended';
     this.#doubt(
-      `${name} did not succeed at ${where} within ${seconds} s after ${plan.faults.length > 0 ? 'all faults were healed' : 'the load should have ended'}` +
-        (workedAt > 0
-          ? `, although it had worked ${workedAt > 1 ? `at ${workedAt} nodes earlier` : 'earlier'}`
-          : '') +
-        (error ? `. The last error was “${error.slice(0, 200)}”` : ''),
+      [
+        `${what} after ${when}${before ? `, although ${before}` : ''}`,
+        `Labrys waited for ${waited}`,
+        error && `The last error was “${error.slice(0, 200)}”`,
+        workload.hasProperties &&
+          isRefusal &&
+          'If such a refusal is a proper answer, as when a shop has sold out, make the action throw NotApplied',
+      ]
+        .filter(Boolean)
+        .join('. '),
     );
-    return false;
   }
 
   /**
@@ -380,14 +414,14 @@ export class RecoveryCheck {
 
   /** Returns whether any write that is invoked from now on succeeds within the given time. */
   async #acknowledgesWrite(seconds: number): Promise<boolean> {
-    const { time, signal } = this.#request;
-    const since = time.now();
-    while (time.now() < since + seconds * 1e9) {
-      // If the run was aborted or has no more operations, nothing can be concluded, so the system gets the benefit of
-      // the doubt.
-      if (this.#lastWriteAt >= since || signal.aborted || this.#exhausted) return true;
-      await time.sleep(pollMs, signal).catch(() => {});
-    }
+    const since = this.#request.time.now();
+    const hasWritten = (): boolean => this.#lastWriteAt >= since;
+    // If the load cannot go on, the system gets the benefit of the doubt.
+    const writesWithin = async (limit: number): Promise<boolean> =>
+      !(await this.#until(hasWritten, limit)) || hasWritten();
+    if (await writesWithin(seconds)) return true;
+    const isLimited = this.#suspicions.some(({ error }) => soundsLikeRateLimit(error));
+    if (isLimited && (await writesWithin(gentle.rounds * gentle.seconds))) return true;
     this.#mayBeClient ||= this.#request.programs?.hasFailedSince(since) === true;
     return false;
   }

@@ -30,6 +30,7 @@ import { collectReports } from './node-reports.ts';
 import { RecoveryCheck } from './recovery-check.ts';
 import { messageOf, withTimeout } from './timeout.ts';
 import { RollingUpgrade } from './upgrade.ts';
+import { WorkingOperations } from './working-operations.ts';
 
 /** How long the nodes are given to reconnect after the faults are healed, before the final operations begin. */
 const settleMs = 1000;
@@ -98,6 +99,8 @@ export class RunDriver {
    */
   readonly #overdue = new Map<string, number>();
   #faultsEndedAt = 0;
+  /** The time at which the nodes that had crashed were ready again. The system must recover from that as from a fault. */
+  #restartedAt = -Infinity;
   /** How many times as long as planned the main phase lasted. See {@link Phase.finishesRound}. */
   #overrun = 1;
   #stage: RunStage = 'main';
@@ -191,6 +194,9 @@ export class RunDriver {
     });
     this.#programs = binding.isProgram && new ClientPrograms(request);
     const served = cluster.nodes.filter((node) => request.system.serves?.(node) ?? true);
+    const hadFaults = (): boolean => this.#nemesis.hadFaults;
+    const healedAt = (): number => Math.max(this.#restartedAt, this.#nemesis.healedAt.at(-1) ?? -Infinity);
+    const working = new WorkingOperations({ hadFaults, healedAt });
     this.#load = new Load(
       {
         ...request,
@@ -202,15 +208,18 @@ export class RunDriver {
         deadlineMs: plan.deadlineMs,
         reads: new Set(workload.reads),
         takes: workload.takes,
+        withdrawal: workload.callbacks?.withdrawnBy,
+        hasProperties: workload.hasProperties,
+        working,
         expectedErrors: request.system.expectedErrors,
-        hadFaults: () => this.#nemesis.hadFaults,
+        hadFaults,
         ignoreLateAnswers: new Set(workload.ignoreLateAnswers),
         sessions: sessionRulesOf(plan, workload),
         returnsObjects: workload.returnsObjects,
         mayAnswerAtOnce: traits.mayAnswerAtOnce || Object.keys(request.system.ports).length === 0,
         virtualTime: traits.hasVirtualTime ? request.time : undefined,
         random: this.#random,
-        onEnd: (operation) => this.#recovery.onEnd(operation),
+        onWrite: (f, invokedAt) => this.#recovery.onWrite(f, invokedAt),
       },
       () => this.#reportProgress(),
     );
@@ -219,7 +228,8 @@ export class RunDriver {
       ...request,
       nemesis: this.#nemesis,
       programs: this.#programs,
-      working: this.#load.working,
+      working,
+      healedAt,
       runLoad: (phase, source) => this.#load.run(phase, source, request.signal),
       stopLoad: () => this.#load.stop(),
     });
@@ -423,7 +433,11 @@ export class RunDriver {
       throw error;
     }
     const crashes = this.#monitor.crashes.length;
-    if (crashes > 0) this.#recovery.onRestarted(this.#monitor.crashes.map(({ node }) => node));
+    if (crashes > 0) {
+      const nodes = [...new Set(this.#monitor.crashes.map(({ node }) => node))];
+      this.#restartedAt = time.now();
+      recorder.annotate('restarted', `${nodes.join(', ')} restarted after crashing`, { nodes });
+    }
     if (main) await this.#recovery.run(main.phase, main.source);
     // Restart any node that crashed under the load of the recovery check, so that the final reads show which of its
     // data survived.

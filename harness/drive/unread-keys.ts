@@ -40,6 +40,8 @@ export class UnreadKeys {
    * node.
    */
   answers = 0;
+  /** For each node, the reads whose latest attempt there ended with an error, by their keys. */
+  readonly erred = new Map<string, Map<Key | undefined, Read>>();
 
   /**
    * @param answersItself returns whether a node's clients actually receive their responses from that node, rather than
@@ -70,7 +72,7 @@ export class UnreadKeys {
         const call = pending.get(event.process);
         if (call === undefined || event.type === 'invoke') return;
         pending.delete(event.process);
-        this.#ended(call.invocation, call.node, event.type === 'ok');
+        this.#ended(call.invocation, call.node, event);
       },
     };
   }
@@ -93,14 +95,17 @@ export class UnreadKeys {
     return unread.toSorted((a, b) => a.tries - b.tries).flatMap(({ read }) => read ?? []);
   }
 
-  #ended(invocation: Read, node: string, isOk: boolean): void {
+  #ended(invocation: Read, node: string, { type, isRefused }: Observation<Operations>): void {
     const { f, key, value } = invocation;
+    const isOk = type === 'ok';
     const isRead = this.#reads.has(f) || writtenKeys(key, value).length === 0;
     for (const used of usedKeys(key, value)) {
       const state = this.#stateOf(used);
       if (!isRead) continue;
       const read = readOf(used, { f, key, value });
       state.read ??= read;
+      if (isOk || isRefused) this.erred.get(node)?.delete(used);
+      else this.erred.set(node, (this.erred.get(node) ?? new Map<Key | undefined, Read>()).set(used, read));
       this.#notePattern(used, read);
       const before = state.answeredAt.size + Number(state.isAnswered);
       state.tries++;

@@ -1,138 +1,429 @@
-/** The outcomes of one kind of operation at one node. Times are in nanoseconds. */
-interface Outcomes {
-  /** The times at which the first and the last success before the first fault were invoked. */
-  beforeFaults?: { readonly first: number; last: number };
-  /** The time at which the latest success was invoked. */
-  lastSuccess: number;
-  /** The time at which the latest failure was invoked. */
-  lastFailure: number;
-  /** The time at which the latest failure ended. */
-  failedAt: number;
-  /** The number of failures since the latest success. */
-  failures: number;
-  error?: string | undefined;
-  /** Whether any failure was an error, as opposed to a refusal. */
-  hasErred?: true;
-}
+/** Tracks what works during a run, in order to tell whether everything works again after the faults. */
+import type { Key } from 'knossos-js';
 
 /** The name under which opening a client is tracked like an operation. */
 export const CONNECT = 'connect';
 
+/** The number of recent attempts from which the current share of successes is computed. */
+const WINDOW = 50;
+/** Something has not recovered while its share of successes is this many times lower than usual. */
+const DECLINE = 4;
+/** A share of successes is trusted only if it is based on this many of them, or if it predicts this many. */
+const LEAST_SUCCESSES = 10;
 /** An operation has stopped working if it has failed this many times in a row, over at least this time. */
 const STOPPED = { failures: 10, ns: 1e9 };
+/** An operation counts as broken at some nodes only if it has failed there this many times. */
+const LEAST_FAILURES = 5;
+/** A series of failures deserves a second look if it is this long, and if its usual chance is less than this. */
+const SUSPICIOUS = { failures: 2, chance: 0.01 };
+/** A series of failures is no coincidence if it is this long, and if its usual chance is less than this. */
+const UNLIKELY = { failures: 10, chance: 1e-6 };
+/** At most this many kinds of request are tracked, because their paths may contain random words. */
+const MAX_KINDS = 200;
 
-/** A kind of operation that does not work as well as it did before the faults. */
-export interface BrokenOperation {
+/**
+ * Says how an attempt has failed:
+ * - An `error` should occur only because of a fault.
+ * - A `refusal` may also come from a healthy system.
+ * - A `conflict` is a refusal that the caller has put up with, as when it creates something that may exist already.
+ * - An attempt is `fruitless` if it has succeeded without achieving anything, like a poll of an empty queue.
+ */
+export interface Failure {
+  readonly kind: 'error' | 'refusal' | 'conflict' | 'fruitless';
+  readonly message: string;
+}
+
+/** An operation, one of its requests, or the opening of a client, that has ended. Times are in nanoseconds. */
+export interface Attempt {
+  /** The name of the operation, a description of the request, or {@link CONNECT}. */
   readonly name: string;
-  /** The nodes at which it has been failing. */
-  readonly nodes: readonly string[];
-  /**
-   * The number of nodes at which it worked at the same time before the faults, or 1 if that is more. It is 0 if it has
-   * never worked.
-   */
-  readonly workedAt: number;
-  /** The number of failures at these nodes since each node's latest success. */
-  readonly failures: number;
+  readonly node: string;
+  readonly invokedAt: number;
+  readonly endedAt: number;
+  /** The attempt has succeeded unless this is set. */
+  readonly failure?: Failure | undefined;
+  readonly isRequest?: true;
+  /** The client, if it has written or connected and is still in use. */
+  readonly process?: number | undefined;
+  /** The key that was written, if the workload goes on using it. */
+  readonly key?: Key | undefined;
+  /** The input of a write. */
+  readonly value?: unknown;
+}
+
+/** Something that does not work as well as it used to. */
+export interface Suspicion {
+  /** A clause that says what is wrong, such as `cas did not succeed at n3`. */
+  readonly what: string;
+  /** A clause that says how it worked before. It is absent if it has never worked. */
+  readonly before?: string;
+  /** The message of the latest failure, and whether a healthy system may fail in that way. */
+  readonly error: string;
+  readonly isRefusal: boolean;
+  /** The time since which it has been failing, in nanoseconds. */
+  readonly since: number;
   /** The time at which the latest failure ended, in nanoseconds. */
   readonly failedAt: number;
-  readonly error: string | undefined;
+  /** True if there are too many failures for a coincidence. */
+  readonly isSignificant: boolean;
+  /** The name of the operation or request. It is absent if only a key, a client or a feature is affected. */
+  readonly name?: string;
+}
+
+/** The outcomes of one kind of attempt, either at one node or at all of them. */
+class Outcomes {
+  /** The times at which the first and the last success before the first fault were invoked. */
+  beforeFaults: { readonly first: number; last: number } | undefined;
+  /** The times at which the latest success and the latest failure were invoked. */
+  lastSuccess = -Infinity;
+  lastFailure = -Infinity;
+  /** The times at which the latest attempt and the latest failure ended. */
+  endedAt = -Infinity;
+  failedAt = -Infinity;
+  /** The number of failures since the latest success. */
+  failures = 0;
+  failure: Failure | undefined;
+  hasErred = false;
+  /** The number of attempts since the faults were healed, or since the latest error if that came later. */
+  withoutError = 0;
+  /** Whether each of the latest attempts since the faults were healed was accepted, and how many of them were. */
+  recent: boolean[] = [];
+  accepted = 0;
+  /** The time since which the share of accepted attempts has been much lower than usual. */
+  declinedSince: number | undefined;
+
+  add({ invokedAt, endedAt, failure }: Attempt, hadFaults: boolean): void {
+    this.endedAt = endedAt;
+    if (failure === undefined) {
+      this.lastSuccess = Math.max(this.lastSuccess, invokedAt);
+      this.failures = 0;
+      if (!hadFaults) (this.beforeFaults ??= { first: invokedAt, last: invokedAt }).last = invokedAt;
+    } else {
+      this.lastFailure = Math.max(this.lastFailure, invokedAt);
+      this.failures++;
+      this.failedAt = endedAt;
+      this.failure = failure;
+      this.hasErred ||= failure.kind === 'error';
+    }
+  }
+
+  /** Adds an attempt that was invoked after the faults were healed. `usual` is the usual share of accepted attempts. */
+  addRecent(attempt: Attempt, usual: number): void {
+    this.withoutError = attempt.failure?.kind === 'error' ? 0 : this.withoutError + 1;
+    if (isAccepted(attempt)) this.accepted++;
+    if (this.recent.push(isAccepted(attempt)) > WINDOW && this.recent.shift()) this.accepted--;
+    const expected = usual * this.recent.length;
+    // A few failures prove nothing if they are the usual outcome anyway.
+    const hasDeclined = expected >= 1 && DECLINE * this.accepted < expected;
+    this.declinedSince = hasDeclined ? (this.declinedSince ?? attempt.invokedAt) : undefined;
+  }
+
+  forgetRecent(): void {
+    this.recent = [];
+    this.accepted = this.withoutError = 0;
+    this.declinedSince = undefined;
+  }
+}
+
+const isAccepted = ({ failure }: Attempt): boolean => failure === undefined || failure.kind === 'fruitless';
+
+/** Everything that is known about the attempts that have the same name. */
+class Kind {
+  readonly anywhere = new Outcomes();
+  readonly byNode = new Map<string, Outcomes>();
+  readonly isRequest: boolean;
+  /** True if the healthy system has answered with a conflict, which is then a proper answer at any time. */
+  mayConflict = false;
+  /** Both counts begin at 1, so that a few attempts do not make either outcome look impossible. */
+  readonly #counts = { accepted: 1, others: 1 };
+  #best = 0;
+
+  constructor(isRequest: boolean) {
+    this.isRequest = isRequest;
+  }
+
+  /** The highest share of accepted attempts that the run has had so far, counted from its beginning. */
+  get usual(): number {
+    const { accepted, others } = this.#counts;
+    return Math.max(this.#best, accepted / (accepted + others));
+  }
+
+  count(attempt: Attempt): void {
+    this.#counts[isAccepted(attempt) ? 'accepted' : 'others']++;
+    if (this.#counts.accepted > LEAST_SUCCESSES) this.#best = this.usual;
+  }
+
+  at(node: string): Outcomes {
+    let outcomes = this.byNode.get(node);
+    if (outcomes === undefined) this.byNode.set(node, (outcomes = new Outcomes()));
+    return outcomes;
+  }
+}
+
+/** The failures in a row of the attempts that have one thing in common, such as their key. */
+interface Series {
+  readonly failures: number;
+  /** The probability that a healthy system fails so often in a row. */
+  readonly chance: number;
+  readonly since: number;
+  readonly last: Attempt;
+}
+
+/** Divides attempts into groups by one of their properties, and tracks the groups whose latest attempts have failed. */
+class Groups<Group> {
+  readonly failing = new Map<Group, Series>();
+  readonly #nameOf: (group: Group) => string;
+  /** The groups that have worked. It is absent if every group is expected to work. */
+  readonly #working: Set<Group> | undefined;
+
+  constructor(nameOf: (group: Group) => string, mustWork: 'always' | 'if it has worked') {
+    this.#nameOf = nameOf;
+    this.#working = mustWork === 'always' ? undefined : new Set();
+  }
+
+  /** @param chance the probability that the attempt fails in a healthy system, or 1 if its failure does not count */
+  add(group: Group | undefined, last: Attempt, chance: number): void {
+    if (group === undefined) return;
+    if (isAccepted(last)) {
+      this.#working?.add(group);
+      this.failing.delete(group);
+    } else if (chance < 1 && this.#working?.has(group) !== false) {
+      const earlier = this.failing.get(group) ?? { failures: 0, chance: 1, since: last.invokedAt };
+      this.failing.set(group, {
+        ...earlier,
+        failures: earlier.failures + 1,
+        chance: earlier.chance * chance,
+        last,
+      });
+    }
+  }
+
+  get suspicions(): Suspicion[] {
+    return [...this.failing]
+      .filter(([, series]) => exceeds(series, SUSPICIOUS))
+      .map(([group, series]) => ({
+        what: `${series.failures} ${this.#nameOf(group)} failed in a row`,
+        before: 'others succeeded',
+        ...describe(series.last.failure),
+        since: series.since,
+        failedAt: series.last.endedAt,
+        isSignificant: exceeds(series, UNLIKELY),
+      }));
+  }
+}
+
+const describe = (failure: Failure | undefined): Pick<Suspicion, 'error' | 'isRefusal'> => ({
+  error: failure?.message ?? '',
+  isRefusal: failure?.kind !== 'error',
+});
+
+const exceeds = ({ failures, chance }: Series, limit: Pick<Series, 'failures' | 'chance'>): boolean =>
+  failures >= limit.failures && chance < limit.chance;
+
+/**
+ * Names the feature that a write needs, if its input is a list of steps, as in a transaction, or a list of records,
+ * such as jobs.
+ */
+function featureOf({ name, value }: Attempt): string | undefined {
+  const [first] = Array.isArray(value) ? (value as unknown[]) : [];
+  if (typeof first !== 'object' || first === null) return undefined;
+  if (!Array.isArray(first)) return `calls of ${name} with ${Object.keys(first).join(' and ')}`;
+  const keys = (value as unknown[]).flatMap((step) =>
+    Array.isArray(step) && step[0] !== 'r' ? [step[1] as unknown] : [],
+  );
+  if (keys.length === 0) return undefined;
+  return `calls of ${name} that write ${keys.every((key) => key === keys[0]) ? 'one key' : 'several keys'}`;
 }
 
 /**
- * Tracks which kinds of operation work at which nodes, in order to tell whether everything works again after the
- * faults. Roles may move from one node to another, so an operation has to work at as many nodes as before, but not at
- * the same ones.
+ * Tracks the outcomes of all attempts. A single refusal needs no explanation, so nothing else would reveal the three
+ * problems that {@link suspicions} looks for:
+ *
+ * - An operation or a request works at fewer nodes than before the faults. Roles may move from one node to another, so
+ *   these need not be the same nodes.
+ * - Its share of successes has collapsed, as it does if a pool has lost most of its connections.
+ * - One key, client or feature keeps failing at nodes that serve the others.
+ *
+ * Adding an attempt takes constant time.
  */
 export class WorkingOperations {
-  /** The outcomes, by the name of the operation and then by the node to which the client was connected. */
-  readonly #outcomes = new Map<string, Map<string, Outcomes>>();
-  /** For each kind of operation, the number of failures since it last succeeded at any node. */
-  readonly #failuresInRow = new Map<string, number>();
-  /**
-   * The latest error that was not a refusal: when its operation was invoked and ended, how many have succeeded since,
-   * and its message.
-   */
-  readonly lastError = { invokedAt: -Infinity, endedAt: -Infinity, successesSince: 0, message: '' };
+  /** The latest error: when its attempt was invoked and ended, and its message. */
+  readonly lastError = { invokedAt: -Infinity, endedAt: -Infinity, message: '' };
+  readonly #kinds = new Map<string, Kind>();
+  readonly #keys = new Groups<Key>((key) => `writes to ${key}`, 'always');
+  readonly #features = new Groups<string>((name) => name, 'if it has worked');
+  readonly #writers = new Groups<number>((process) => `writes of client ${process}`, 'if it has worked');
+  readonly #logins = new Groups<number>((process) => `attempts to open client ${process}`, 'always');
+  readonly #groups = [this.#features, this.#keys, this.#writers, this.#logins];
+  readonly #faults: { readonly hadFaults: () => boolean; readonly healedAt: () => number };
+  #healedAt = -Infinity;
+  #withoutError = 0;
+  /** True if a client could not be opened before the first fault, so that the system may simply limit their number. */
+  #limitsClients = false;
 
-  succeeded(name: string, node: string, invokedAt: number, hadFaults: boolean): void {
-    const outcomes = this.#at(name, node);
-    outcomes.lastSuccess = Math.max(outcomes.lastSuccess, invokedAt);
-    outcomes.failures = 0;
-    this.#failuresInRow.delete(name);
-    this.lastError.successesSince++;
-    if (!hadFaults) (outcomes.beforeFaults ??= { first: invokedAt, last: invokedAt }).last = invokedAt;
+  /** @param faults tells whether there has been a fault, and when one was last healed */
+  constructor(faults: { readonly hadFaults: () => boolean; readonly healedAt: () => number }) {
+    this.#faults = faults;
   }
 
-  /** @param isNormal Whether a healthy system may fail in this way, for example by refusing the operation. */
-  failed(name: string, node: string, invokedAt: number, now: number, error: string, isNormal: boolean): void {
-    const outcomes = this.#at(name, node);
-    if (!isNormal) {
-      outcomes.hasErred = true;
-      if (invokedAt >= this.lastError.invokedAt)
-        Object.assign(this.lastError, { invokedAt, endedAt: now, successesSince: 0, message: error });
+  add(given: Attempt): void {
+    const { name, node, invokedAt, endedAt, failure, isRequest = false, process } = given;
+    const [hadFaults, healedAt] = [this.#faults.hadFaults(), this.#noticeHealing()];
+    if (failure?.kind === 'error' && invokedAt >= this.lastError.invokedAt) {
+      Object.assign(this.lastError, { invokedAt, endedAt, message: failure.message });
+      this.#withoutError = 0;
+    } else if (!isRequest && name !== CONNECT && invokedAt >= healedAt) this.#withoutError++;
+    let kind = this.#kinds.get(name);
+    if (kind === undefined && isRequest && this.#kinds.size >= MAX_KINDS) return;
+    if (kind === undefined) this.#kinds.set(name, (kind = new Kind(isRequest)));
+    kind.mayConflict ||= failure?.kind === 'conflict' && !hadFaults;
+    const attempt =
+      failure?.kind === 'conflict' && kind.mayConflict ? { ...given, failure: undefined } : given;
+    const [here, { anywhere, usual }] = [kind.at(node), kind];
+    here.add(attempt, hadFaults);
+    anywhere.add(attempt, hadFaults);
+    kind.count(attempt);
+    const isRecent = invokedAt >= healedAt;
+    if (name === CONNECT) {
+      if (failure && !hadFaults) this.#limitsClients = true;
+      const counts = failure && isRecent && !this.#limitsClients && this.#servesOthers(node, invokedAt);
+      return this.#logins.add(process, attempt, counts ? 1 - usual : 1);
     }
-    outcomes.lastFailure = Math.max(outcomes.lastFailure, invokedAt);
-    outcomes.failedAt = now;
-    outcomes.failures++;
-    // Clients that are connected do not connect again, so the failures of a single client would look like a series.
-    if (name !== CONNECT) this.#failuresInRow.set(name, (this.#failuresInRow.get(name) ?? 0) + 1);
-    outcomes.error = error;
+    if (isRecent) for (const outcomes of [here, anywhere]) outcomes.addRecent(attempt, usual);
+    // A node that accepts nothing may have lost its role.
+    const chance = isRecent && here.accepted > 0 ? 1 - usual : 1;
+    this.#keys.add(attempt.key, attempt, chance);
+    this.#writers.add(process, attempt, chance);
+    this.#features.add(featureOf(attempt), attempt, chance);
+  }
+
+  /** Returns whether any operation that was invoked in the last second before the given time has succeeded at a node. */
+  #servesOthers(node: string, now: number): boolean {
+    return this.#kinds
+      .values()
+      .some(({ byNode }) => (byNode.get(node)?.lastSuccess ?? -Infinity) > now - 1e9);
+  }
+
+  /** Forgets the recent outcomes if another fault has been healed. Returns the time of the latest healing. */
+  #noticeHealing(): number {
+    const healedAt = this.#faults.healedAt();
+    if (healedAt === this.#healedAt) return healedAt;
+    this.#withoutError = 0;
+    this.forgetRecent();
+    return (this.#healedAt = healedAt);
+  }
+
+  /** Makes the shares of successes and the series of failures begin anew, because the conditions have changed. */
+  forgetRecent(): void {
+    for (const { failing } of this.#groups) failing.clear();
+    for (const { anywhere, byNode } of this.#kinds.values())
+      for (const outcomes of [anywhere, ...byNode.values()]) outcomes.forgetRecent();
+  }
+
+  /** Returns everything that does not work as well as it used to, beginning with what is most fundamental. */
+  suspicions(): Suspicion[] {
+    const healedAt = this.#noticeHealing();
+    const kinds = [...this.#kinds];
+    return [
+      ...kinds.flatMap(([name, kind]) => tooFewNodes(name, kind, healedAt) ?? []),
+      ...this.#groups.flatMap(({ suspicions }) => suspicions),
+      ...kinds.flatMap(([name, kind]) => declines(name, kind)),
+    ];
+  }
+
+  /** The number of operations that have been answered since the latest error, and since the faults were healed. */
+  get withoutError(): number {
+    this.#noticeHealing();
+    return this.#withoutError;
+  }
+
+  /** True if an operation that has worked has not ended once since the faults were healed. */
+  get hasUntried(): boolean {
+    this.#noticeHealing();
+    return [...this.#kinds].some(
+      ([name, { isRequest, anywhere }]) =>
+        name !== CONNECT && !isRequest && anywhere.lastSuccess > -Infinity && anywhere.recent.length === 0,
+    );
   }
 
   /**
-   * Returns the operations that work at too few nodes, except those that have only ever been refused. An operation
-   * works at a node if it has succeeded there since `healedAt`, or has not failed since its last success. An operation
-   * that has lately only failed, at every node, is broken even if it has succeeded since `healedAt`.
+   * Returns the lowest number of attempts that any operation or request has had at a node, since the faults were healed
+   * and since its latest error there. It ignores those that have never worked, or that last ended before `since`.
    */
-  broken(healedAt: number): BrokenOperation[] {
-    return [...this.#outcomes].flatMap(([name, byNode]) => {
-      const all = [...byNode.values()];
-      const hasWorked = all.some(({ lastSuccess }) => lastSuccess > -Infinity);
-      if (!hasWorked && !all.some(({ hasErred }) => hasErred)) return [];
-      const spans = all.flatMap(({ beforeFaults }) => beforeFaults ?? []);
-      const workedAt = Math.max(
-        1,
-        ...spans.map(
-          (one) => spans.filter(({ first, last }) => first <= one.first && one.first <= last).length,
-        ),
-      );
-      const lastAnywhere = Math.max(...all.map(({ lastSuccess }) => lastSuccess));
-      const hasStopped =
-        (this.#failuresInRow.get(name) ?? 0) >= STOPPED.failures &&
-        all.some(({ failedAt }) => failedAt > lastAnywhere + STOPPED.ns);
-      const since = hasStopped ? Infinity : healedAt;
-      const failing = [...byNode].filter(
-        ([, { lastSuccess, lastFailure }]) => lastSuccess < since && lastSuccess < lastFailure,
-      );
-      const [latest] = failing.map(([, one]) => one).toSorted((a, b) => b.failedAt - a.failedAt);
-      if (latest === undefined || all.length - failing.length >= workedAt) return [];
-      return {
-        name,
-        nodes: failing.map(([node]) => node).toSorted(),
-        workedAt: hasWorked ? workedAt : 0,
-        failures: failing.reduce((sum, [, { failures }]) => sum + failures, 0),
-        failedAt: latest.failedAt,
-        error: latest.error,
-      };
-    });
+  fewestWithoutError(since: number): number {
+    this.#noticeHealing();
+    return Math.min(
+      ...[...this.#kinds]
+        .flatMap(([name, { byNode }]) => (name === CONNECT ? [] : [...byNode.values()]))
+        .filter(({ lastSuccess, endedAt }) => lastSuccess > -Infinity && endedAt >= since)
+        .map(({ withoutError }) => withoutError),
+    );
   }
 
   /** Returns the number of failures since each node's latest success, for all operations but the given ones. */
   failuresExcept(names: readonly string[]): number {
-    return [...this.#outcomes]
-      .flatMap(([name, byNode]) => (names.includes(name) ? [] : [...byNode.values()]))
+    return [...this.#kinds]
+      .flatMap(([name, { byNode }]) => (names.includes(name) ? [] : [...byNode.values()]))
       .reduce((sum, { failures }) => sum + failures, 0);
   }
+}
 
-  #at(name: string, node: string): Outcomes {
-    let byNode = this.#outcomes.get(name);
-    if (byNode === undefined) this.#outcomes.set(name, (byNode = new Map()));
-    let outcomes = byNode.get(node);
-    if (outcomes === undefined)
-      byNode.set(
-        node,
-        (outcomes = { lastSuccess: -Infinity, lastFailure: -Infinity, failedAt: -Infinity, failures: 0 }),
-      );
-    return outcomes;
-  }
+/**
+ * Checks whether a kind of attempt works at as many nodes as it did at one time before the faults. It works at a node if
+ * it has succeeded there since `healedAt`, or has not failed since its last success. If it has lately only failed, at
+ * every node, it does not work even if it has succeeded since `healedAt`. One that has only ever been refused is ignored.
+ */
+function tooFewNodes(name: string, { anywhere, byNode }: Kind, healedAt: number): Suspicion | undefined {
+  const hasWorked = anywhere.lastSuccess > -Infinity;
+  if (!hasWorked && !anywhere.hasErred) return undefined;
+  // Clients that are connected do not connect again, so the failures of a single client would look like a series.
+  const hasStopped =
+    name !== CONNECT &&
+    anywhere.failures >= STOPPED.failures &&
+    anywhere.failedAt > anywhere.lastSuccess + STOPPED.ns;
+  const failing = [...byNode].filter(
+    ([, { lastSuccess, lastFailure }]) => (hasStopped || lastSuccess < healedAt) && lastSuccess < lastFailure,
+  );
+  const outcomes = failing.map(([, one]) => one).toSorted((a, b) => b.failedAt - a.failedAt);
+  const [latest] = outcomes;
+  if (latest === undefined) return undefined;
+  const spans = [...byNode.values()].flatMap(({ beforeFaults }) => beforeFaults ?? []);
+  const workedAt = Math.max(
+    1,
+    ...spans.map((one) => spans.filter(({ first, last }) => first <= one.first && one.first <= last).length),
+  );
+  if (byNode.size - failing.length >= workedAt) return undefined;
+  const nodes = new Intl.ListFormat('en-GB').format(failing.map(([node]) => node).toSorted());
+  return {
+    what: `${name} did not succeed at ${nodes}`,
+    ...(hasWorked && {
+      before: `it had worked ${workedAt > 1 ? `at ${workedAt} nodes earlier` : 'earlier'}`,
+    }),
+    ...describe(latest.failure),
+    since: latest.lastSuccess,
+    failedAt: latest.failedAt,
+    isSignificant: outcomes.reduce((sum, { failures }) => sum + failures, 0) >= LEAST_FAILURES,
+    name,
+  };
+}
+
+/** Checks the recent share of successes of a kind of attempt, in the whole cluster and at each node that serves it. */
+function declines(name: string, { anywhere, byNode, usual }: Kind): Suspicion[] {
+  return [[undefined, anywhere] as const, ...byNode].flatMap(([node, outcomes]) => {
+    const { declinedSince, accepted, recent, failure, failedAt } = outcomes;
+    if (
+      declinedSince === undefined ||
+      (accepted === 0 && (node !== undefined || anywhere.lastSuccess === -Infinity))
+    )
+      return [];
+    return {
+      what: `${name} still failed in ${recent.length - accepted} of its last ${recent.length} attempts${node === undefined ? '' : ` at ${node}`}`,
+      before: `${Math.round(100 * usual)} % had succeeded earlier`,
+      ...describe(failure),
+      since: declinedSince,
+      failedAt,
+      isSignificant: usual * recent.length >= LEAST_SUCCESSES,
+      name,
+    };
+  });
 }

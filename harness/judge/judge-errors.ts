@@ -47,14 +47,14 @@ export function judgeErrors(
     unexpectedErrors,
     violatingErrors,
     routineErrors,
-    connectionErrors = [],
+    hiddenErrors = [],
   } = phases.at(-1)?.details ?? {};
   const [unexpected, violating] = [new Set(unexpectedErrors), new Set(violatingErrors)];
   const routine = new Set(routineErrors);
   const isWithdrawn = withdrawalsOf(history, callbacks?.withdrawnBy);
   const isDamage = errors.map(soundsLikeDamage);
   const isTimeout = errors.map(isNoAnswer);
-  const isStartingUp = startOf(history);
+  const isStartingUp = startOf(history, phases.find(({ what }) => what === 'final')?.time ?? Infinity);
   const stop = annotationsNamed(annotations, 'interrupted')[0] ? lastCallOf(history) : Infinity;
   // Labrys waits for late answers until the final phase begins.
   const waitedUntil = phases.find(({ what }) => what === 'final' || what === 'end')?.time ?? -Infinity;
@@ -83,15 +83,17 @@ export function judgeErrors(
     (maybeSlow ? found.slow : found.unexplained).push(mishap);
   }
   const warmAt = new Map(
-    connectionErrors.length > 0 ? nodes.map((name) => [name, endOfStart(history, name)]) : [],
+    hiddenErrors.length > 0 ? nodes.map((name) => [name, endOfStart(history, name)]) : [],
   );
-  for (const { time, ...error } of connectionErrors) {
-    const mishap = { ...error, what: 'connect', from: time, to: time };
+  // A request may have gone to a service to which no client is assigned.
+  const firstWarmAt = Math.min(...warmAt.values());
+  for (const { time, until, ...error } of hiddenErrors) {
+    const mishap = { ...error, from: time, to: until };
     if (violating.has(error.message)) {
       if (!explanations.hasDamageCloseTo(mishap)) found.violations.push(mishap);
     } else if (
       soundsLikeDamage(error.message) ||
-      (time > (warmAt.get(error.node) ?? Infinity) && time < stop)
+      (time > (warmAt.get(error.node) ?? (error.what === 'connect' ? Infinity : firstWarmAt)) && time < stop)
     ) {
       if (!explanations.explains(mishap))
         (explanations.mayBeMachine(mishap) ? found.slow : found.unexplained).push(mishap);
@@ -129,22 +131,17 @@ const lastCallOf = ({ callTime }: History): number => callTime.at(-1) ?? Infinit
  * Returns a function that tells whether an operation was invoked while the cluster was still starting. Nodes that are
  * ready may yet have to elect a leader, so the start lasts until shortly after the operation's node first served that
  * kind of operation, and at most as long as the aftermath of a fault. If the node never served one, the first success
- * at any node counts instead.
+ * at any node counts instead. Successes in the final phase, which begins at `finalAt`, do not count.
  */
-function startOf({
-  length,
-  outcome,
-  callTime,
-  returnTime,
-  names,
-  f,
-  node,
-}: History): (id: number) => boolean {
+function startOf(
+  { length, outcome, callTime, returnTime, names, f, node }: History,
+  finalAt: number,
+): (id: number) => boolean {
   const latest = (callTime[0] ?? 0) + AFTERMATH_NS;
   const placeOf = (id: number): number => ((node[id] as number) + 1) * names.length + (f[id] as number);
   const firstAt = new Map<number, number>();
   const firstOf = new Map<number | undefined, number>();
-  for (let id = 0; id < length; id++) {
+  for (let id = 0; id < length && (callTime[id] as number) < finalAt; id++) {
     if (outcome[id] !== OK || firstAt.has(placeOf(id))) continue;
     firstAt.set(placeOf(id), returnTime[id] as number);
     if (!firstOf.has(f[id])) firstOf.set(f[id], returnTime[id] as number);

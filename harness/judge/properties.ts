@@ -383,7 +383,7 @@ function findingsOf(run: Evaluations, requires: Plan['requires']): Finding[] {
       // If there were only a few calls, all of them may have coincided with faults.
       calls.length >= LEAST_ACTIONS,
     ),
-    recoveryFinding(probes, noun, run),
+    !isCommands && probeFinding(probes, run),
     isCommands &&
       finding(
         'every check had a clear result',
@@ -410,33 +410,26 @@ function findingsOf(run: Evaluations, requires: Plan['requires']): Finding[] {
 }
 
 /**
- * Checks that every action that had worked did so again in the end, through every replica. The final phase stops
- * calling an action either when it has recovered, or after a failed call when its time has run out.
+ * Checks that the old keys and sessions could still be used in the end. The final phase stops repeating a probe either
+ * when it has succeeded, or after a failed call when its time has run out.
  */
-function recoveryFinding(
-  probes: readonly Operation[],
-  noun: string,
-  { hadFaults, actions, explanations }: Evaluations,
-): Finding {
+function probeFinding(probes: readonly Operation[], { hadFaults, explanations }: Evaluations): Finding {
   const series = [...Map.groupBy(probes, ({ input }) => JSON.stringify(input)).values()];
-  const isStuck = ({ outcome, input, error = '' }: Operation): boolean =>
-    outcome !== 'ok' && !((input as Probe).oldKey !== undefined && explanations.isExpected(error));
+  const isStuck = ({ outcome, error = '' }: Operation): boolean =>
+    outcome !== 'ok' && !explanations.isExpected(error);
   const calls = series.find((all) => isStuck(all.at(-1) as Operation)) ?? [];
-  const { action, via, oldKey } = (calls[0]?.input ?? {}) as Partial<Probe>;
-  const failed = calls.filter(({ outcome }) => outcome !== 'ok').length;
-  const last = actions.findLast(({ f, outcome, input }) => f === action && outcome === 'ok' && !input);
-  const isDead = last !== undefined && failed === calls.length && via === undefined;
-  const when =
-    oldKey !== undefined ? 'for other keys' : isDead ? `until ${moment(last.returnTime / 1e9)}` : 'before';
+  const { action, oldKey } = (calls[0]?.input ?? {}) as Partial<Probe>;
   const advice =
-    noun === 'action' && calls.at(-1)?.outcome === 'fail'
-      ? ' If such a refusal is a proper answer, as when a shop has sold out, make the action throw NotApplied.'
-      : '';
+    oldKey === undefined
+      ? ' If the application may end a session, make the action log in again.'
+      : calls.at(-1)?.outcome === 'fail'
+        ? ' If such a refusal is a proper answer, make the action throw NotApplied.'
+        : '';
   return finding(
-    `each ${noun} worked in the end`,
+    'old keys and sessions worked in the end',
     action !== undefined &&
-      `${action} no longer worked${via === undefined ? '' : ` through ${via}`}${oldKey === undefined ? '' : ` for ${oldKey}`} after the ${hadFaults ? 'faults' : 'load'} had ended`,
-    ` It had succeeded ${when}, but now ${count(failed)} of ${plural(calls.length, 'call')} failed.${lastError(calls)}${advice}`,
+      `${action} no longer worked for ${oldKey ?? 'an old session'} after the ${hadFaults ? 'faults' : 'load'} had ended`,
+    ` It was called ${plural(calls.length, 'time')}.${lastError(calls)}${advice}`,
   );
 }
 

@@ -107,10 +107,12 @@ const anyAnnotation = v.variant('name', [
        */
       routineErrors: v.optional(list(string)),
       /**
-       * The failures to open a client that a fault may not explain, with their times in nanoseconds. It is set only for
-       * the phase `end`.
+       * The errors that no operation in the history shows: failures to open a client, whose `what` is `connect`, and
+       * errors that an operation has overcome. Times are in nanoseconds. It is set only for the phase `end`.
        */
-      connectionErrors: v.optional(list(record({ node: string, time: number, message: string }))),
+      hiddenErrors: v.optional(
+        list(record({ what: string, node: string, time: number, until: number, message: string })),
+      ),
       /** The messages of the errors that a client threw as a `Violation`. It is set only for the phase `end`. */
       violatingErrors: v.optional(list(string)),
       /**

@@ -33,6 +33,12 @@ export const soundsLikeDamage = (message: string): boolean =>
     DAMAGE.test(part.replaceAll(REQUEST, '')),
   );
 
+/** Returns whether an error message speaks of a rate limit. */
+export const soundsLikeRateLimit = (message: string): boolean =>
+  /\b429\b|too many requests|rate.?limit|throttl/i.test(
+    message.slice(0, MAX_SEARCHED).replaceAll(REQUEST, ''),
+  );
+
 /** Returns the first passage that speaks of damaged data in a long text, such as an error page or a stack trace. */
 export function passageAboutDamage(text: string): string | undefined {
   const passage = text.match(/[^<>\n]{1,1000}/g)?.find(soundsLikeDamage);

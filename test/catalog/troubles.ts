@@ -131,6 +131,42 @@ export const TROUBLES: readonly Trouble[] = [
   ),
   passes('contention', EARLY_RESTART, 'Three of four writes are refused at all times.'),
   doubts(
+    'new-keys-refused',
+    { ...EARLY_RESTART, with: { perKey: 30 } },
+    /no room for another key/,
+    'After a restart, the first write to each new key is refused for good.',
+  ),
+  doubts(
+    'old-key-unreadable',
+    { ...RESTARTS, ...LATE_FAULT, with: { perKey: 20 } },
+    /no fault explains.*the archive is offline/,
+    'After a restart, one node cannot read a key that only the final reads ask for.',
+  ),
+  passes(
+    'archive-warms-up',
+    { ...RESTARTS, ...LATE_FAULT, with: { perKey: 20 } },
+    'One node cannot read such a key for 4 s after a restart.',
+  ),
+  doubts(
+    'login-stays-dead',
+    EARLY_RESTART,
+    /the account is locked/,
+    'After a restart, one of the clients can never be opened again.',
+  ),
+  passes('rate-limit', EARLY_RESTART, 'Each node admits 100 requests in a minute, and refuses the others.'),
+  doubts(
+    'stays-throttled',
+    EARLY_RESTART,
+    /only 2 operations per second/,
+    'After a restart, a rate limit refuses eleven of twelve requests, however slowly they come.',
+  ),
+  doubts(
+    'cancel-stays-dead',
+    { ...JOBS, with: { ...JOBS.with, delay: 1000, work: 200 }, rate: 8 },
+    /cancel did not succeed/,
+    'After a restart, the queue declines every cancellation.',
+  ),
+  doubts(
     'stops-confirming',
     JOBS,
     /No fault explains/,

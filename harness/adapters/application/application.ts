@@ -4,10 +4,10 @@
  */
 import type { ClientBinding } from '../../client.ts';
 import type { AnyWorkload } from '../../workload.ts';
-import { RECOVERY_MS } from '../recovery.ts';
 import { startApplication } from './client.ts';
 import { invariantsOf } from './definition.ts';
 import { finalOperations, Traffic } from './generators.ts';
+import { PROBE_MS } from './probes.ts';
 import { tryOut } from './try-out.ts';
 import type { Application } from './types.ts';
 
@@ -54,8 +54,7 @@ export function application(definition: Application): ClientBinding {
     final: (_, __, main) =>
       finalOperations(invariants, main instanceof Traffic ? main : new Traffic([], [], 1)),
     // A longer load phase leaves more keys to check, so the final phase is allowed more time.
-    finalWaitMs: (_, loadMs = 0) =>
-      2 * (RECOVERY_MS + longestWaitMs) + 2 * invariants.length * loadMs + 60_000,
+    finalWaitMs: (_, loadMs = 0) => 2 * (PROBE_MS + longestWaitMs) + 2 * invariants.length * loadMs + 60_000,
     checkers: () => [],
   };
   return {

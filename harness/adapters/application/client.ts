@@ -1,20 +1,23 @@
 import type { Key } from 'knossos-js';
 import type { Call, RunningSystem, StartedWorkload } from '../../client.ts';
-import { EnvironmentError, NotApplied } from '../../errors.ts';
-import { seeded } from '../../random.ts';
+import { EnvironmentError, Inexcusable, NotApplied } from '../../errors.ts';
+import { seeded, type Random } from '../../random.ts';
 import { soundsLikeDamage } from '../../support/error-kinds.ts';
+import { isViolation } from '../../support/inspect-error.ts';
 import { deadline } from '../../time.ts';
 import type { Evaluation, Probe } from '../../workload.ts';
 import type { ActionCall, ActionContext, Application, SentRequest } from './types.ts';
 import { prerequisitesOf, type NamedInvariant } from './definition.ts';
-import { Exchanges, type StatusError } from './exchanges.ts';
+import { Exchanges, StatusError } from './exchanges.ts';
 import { EVERY_REPLICA } from './generators.ts';
-import { HandledErrors } from './handled-errors.ts';
 import { evaluation, isNotApplied, isRoutine, Refused, resultOfAction } from './outcomes.ts';
+import { reportRequests } from './requests.ts';
 import { quote, Routes, servicesFor } from './services.ts';
 
 const SETUP_MS = 120_000;
 const MAX_SHOWN_REQUESTS = 12;
+/** After an action has succeeded this many times, the session of its client is set aside until the faults are over. */
+const SET_ASIDE_AFTER = 5;
 
 /** A request with the time at which it was sent, in seconds since the start of the run. */
 type TimedRequest = SentRequest & { readonly at: number };
@@ -41,6 +44,20 @@ class Place {
     this.#sessions.set(via, session);
     return session;
   }
+
+  /** Takes the client's usual session away, unless it is empty. The client goes on like a new user. */
+  setAside(): OldSession | undefined {
+    const session = this.sessionAt();
+    if (Object.keys(session).length === 0) return undefined;
+    this.#sessions.delete(this.own);
+    return { session, node: this.own };
+  }
+}
+
+/** The session of a user who comes back after the faults. */
+interface OldSession {
+  readonly session: ActionContext['session'];
+  readonly node: string;
 }
 
 /** Runs the application's `setup` function, and returns the application's clients for one run. */
@@ -53,7 +70,8 @@ export async function startApplication(
   const random = seeded(run.seed).fork('clients');
   await setUp(definition, run);
   const log = new CallLog();
-  const handled = new HandledErrors();
+  const successes = new Map<string, number>();
+  const oldSessions = new Map<string, OldSession | undefined>();
   const replicasOf = new Map(Object.keys(definition.actions).map((name) => [name, new Replicas()]));
 
   /** Returns whether other actions than this one and its prerequisites have been called on a key. */
@@ -67,7 +85,8 @@ export async function startApplication(
     const { key, signal } = call;
     const probe = call.value as Probe | undefined;
     const replicas = replicasOf.get(action) as Replicas;
-    const via = probe?.oldKey === undefined || probe.isRetry ? probe?.via : replicas.forOldKey(key);
+    const old = probe && probe.oldKey === undefined ? oldSessions.get(action) : undefined;
+    const via = probe?.oldKey === undefined || probe.isRetry ? old?.node : replicas.forOldKey(key);
     const earlier = resultsOf(log.viewFromNow(key)());
     const requests: TimedRequest[] = [];
     const end = log.begin(action, key, requests);
@@ -81,12 +100,13 @@ export async function startApplication(
     const context: ActionContext = {
       ...servicesFor(services, { random: random.fork(stream), signal }, routes, exchanges),
       key: String(key),
-      session: place.sessionAt(via),
+      session: old?.session ?? place.sessionAt(via),
       earlier,
       get node() {
         return routes.choose(place.all, place.own);
       },
     };
+    const about = { name: action, isInvariant: false };
     try {
       const isNormal = (status: number): boolean =>
         (isRoutine(status) ||
@@ -98,38 +118,48 @@ export async function startApplication(
       const missing = prerequisites.find((name) => !Object.hasOwn(earlier, name));
       if (missing !== undefined) throw new NotApplied(`${missing} has not succeeded on this key`);
       const result = await resultOfAction(() => definition.actions[action]?.(context), exchanges, isNormal);
-      const hidden = handled.note('action', action, via, exchanges);
-      if (probe && probe.oldKey === undefined) handled.rethrow([action, probe], hidden);
+      reportRequests(call, about, exchanges.ended, 'succeeded');
       end('ok', result);
-      if (probe) return { replicas: replicas.working, result };
+      if (probe) return { result };
       replicas.count(routes.chosen, 'accepted');
+      successes.set(action, (successes.get(action) ?? 0) + 1);
+      if (successes.get(action) === SET_ASIDE_AFTER && prerequisites.length === 0 && !signal.aborted)
+        oldSessions.set(action, place.setAside());
       return result;
     } catch (error) {
-      // The duplicate of a successful call only shows whether the application accepts duplicates, so it may be refused.
-      if (
-        probe?.oldKey !== undefined &&
-        (Object.hasOwn(earlier, action)
-          ? exchanges.failure === undefined
-          : !isStuck(error, exchanges, probe, hasRivals(action, key)))
-      )
-        return { replicas: [], refused: String(error) };
-      if (!isNotApplied(error)) throw error;
-      end('fail');
-      if (error instanceof Refused) replicas.count(routes.chosen, 'refused');
-      // The user has declared that this refusal is a proper answer, as when a shop has sold out, so the action works.
-      if (probe && !(error instanceof Refused) && exchanges.failure === undefined)
-        return { replicas: replicas.working, refused: error.message };
-      throw error;
+      const isDeclared =
+        isNotApplied(error) && !(error instanceof Refused) && exchanges.failure === undefined;
+      if (isNotApplied(error)) end('fail');
+      // An old key may replay the error of its first call, which needs no new explanation.
+      if (probe?.oldKey === undefined)
+        reportRequests(call, about, exchanges.ended, isDeclared ? 'declared' : 'failed');
+      if (probe === undefined) {
+        if (error instanceof Refused) replicas.count(routes.chosen, 'refused');
+        throw error;
+      }
+      // Only the call of a user who never left can violate anything, because a key or a session may expire.
+      if (isViolation(error) && exchanges.statuses.values().every((status) => status < 400))
+        throw probe.oldKey === undefined && !old ? error : new Inexcusable((error as Error).message);
+      const isBroken =
+        probe.oldKey === undefined
+          ? old !== undefined && isLockedOut(exchanges)
+          : // The duplicate of a successful call only shows whether the application accepts duplicates.
+            Object.hasOwn(earlier, action)
+            ? exchanges.failure !== undefined
+            : isStuck(error, exchanges, probe, hasRivals(action, key));
+      if (!isDeclared && (isBroken || soundsLikeDamage(String(error)))) throw error;
+      return { refused: String(error) };
     }
   };
   const evaluate = async (invariant: NamedInvariant, place: Place, call: Call): Promise<Evaluation> => {
     const { key, signal } = call;
     const calls = log.viewFromNow(key);
     const stream = random.fork(`${invariant.name} ${key} ${time.now()}`);
-    let hidden: StatusError | undefined;
+    const all: Exchanges[] = [];
     const evaluateWith = async (routes: Routes): Promise<Evaluation> => {
       const exchanges = new Exchanges();
-      const found = await evaluation(invariant, exchanges, {
+      all.push(exchanges);
+      return await evaluation(invariant, exchanges, {
         ...servicesFor(services, { random: stream.fork('values'), signal }, routes, exchanges),
         get node() {
           return routes.choose(place.all, place.own);
@@ -147,20 +177,18 @@ export async function startApplication(
           return String(key);
         },
       });
-      if (found === true) hidden = handled.note('invariant', invariant.name, routes.via, exchanges) ?? hidden;
-      return found;
     };
-    const routes = new Routes(stream);
-    const first = await evaluateWith(routes);
-    if (first !== true || call.value !== EVERY_REPLICA) return first;
-    const others = [...routes.possible].filter((name) => routes.chosen.size > 1 || !routes.chosen.has(name));
-    const results = await Promise.allSettled(others.map((via) => evaluateWith(new Routes(stream, via))));
-    for (const [i, result] of results.entries())
-      if (result.status === 'fulfilled' && result.value !== true)
-        return { ...result.value, violated: `at ${others[i]}, ${result.value.violated}` };
-    for (const result of results) if (result.status === 'rejected') throw result.reason as Error;
-    handled.rethrow([invariant.name, key], hidden);
-    return true;
+    let ending: 'succeeded' | 'failed' = 'failed';
+    try {
+      const found = await (call.value === EVERY_REPLICA
+        ? atEveryReplica(evaluateWith, stream)
+        : evaluateWith(new Routes(stream)));
+      ending = 'succeeded';
+      return found;
+    } finally {
+      const ended = all.flatMap((exchanges) => exchanges.ended);
+      reportRequests(call, { name: invariant.name, isInvariant: true }, ended, ending);
+    }
   };
   /** Adds the requests on a key to a failed evaluation, so that the report can show them. */
   const withRequests = (found: Evaluation, key: Key | undefined): Evaluation => {
@@ -200,6 +228,27 @@ export async function startApplication(
   };
 }
 
+/** Evaluates an invariant once, and then again at each other replica that it could have asked. */
+async function atEveryReplica(
+  evaluateWith: (routes: Routes) => Promise<Evaluation>,
+  random: Random,
+): Promise<Evaluation> {
+  const routes = new Routes(random);
+  const first = await evaluateWith(routes);
+  if (first !== true) return first;
+  const others = [...routes.possible].filter((name) => routes.chosen.size > 1 || !routes.chosen.has(name));
+  const results = await Promise.allSettled(others.map((via) => evaluateWith(new Routes(random, via))));
+  for (const [i, result] of results.entries())
+    if (result.status === 'fulfilled' && result.value !== true)
+      return { ...result.value, violated: `at ${others[i]}, ${result.value.violated}` };
+  for (const result of results) if (result.status === 'rejected') throw result.reason as Error;
+  return true;
+}
+
+/** Returns whether a failed call shows that its session cannot be used. Its other errors may have any cause. */
+const isLockedOut = ({ failure, refusal }: Exchanges): boolean =>
+  (failure instanceof StatusError && failure.status >= 500) || [401, 403, 423].includes(refusal?.status ?? 0);
+
 /** The statuses with which an application says that another request for the same key is in progress. */
 const IN_PROGRESS: readonly unknown[] = [409, 423, 425];
 /** The statuses with which an application says that it is too late for a request. */
@@ -216,9 +265,7 @@ function isStuck(
   { isRetry }: Probe,
   hasRivals: boolean,
 ): boolean {
-  if (soundsLikeDamage(String(error))) return true;
-  const isDeclared = isNotApplied(error) && !(error instanceof Refused);
-  if (isDeclared) return false;
+  if (isNotApplied(error) && !(error instanceof Refused)) return false;
   if (isRetry) return IN_PROGRESS.includes(lastStatus);
   return failure !== undefined || (refusal !== undefined && !hasRivals && !TOO_LATE.includes(refusal.status));
 }
@@ -232,14 +279,14 @@ class Replicas {
   readonly #oldKeys: Key[] = [];
 
   /** The replicas through which the action has succeeded. */
-  get working(): readonly string[] {
+  get #working(): readonly string[] {
     return [...this.#counts].flatMap(([name, { accepted }]) => (accepted > 0 ? name : [])).toSorted();
   }
 
   /** Assigns the old keys to the working replicas in turn, because a key may be stuck at only one of them. */
   forOldKey(key: Key): string | undefined {
     if (!this.#oldKeys.includes(key)) this.#oldKeys.push(key);
-    const { working } = this;
+    const working = this.#working;
     return working[this.#oldKeys.indexOf(key) % working.length];
   }
 

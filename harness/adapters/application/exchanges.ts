@@ -1,5 +1,6 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { subscribe } from 'node:diagnostics_channel';
+import { messageOf } from '../../drive/timeout.ts';
 import { ExpectedError } from '../../errors.ts';
 import { ROUTINE_STATUSES, soundsLikeDamage } from '../../support/error-kinds.ts';
 import type { SentRequest } from './types.ts';
@@ -20,6 +21,15 @@ export interface Request {
    * bodies.
    */
   readonly body?: string | undefined;
+  /** The node or replica that received the request, if it is known. */
+  node?: string | undefined;
+}
+
+/** A request that has ended, either with a response or with an error. */
+export interface EndedRequest extends Request {
+  readonly status: number | undefined;
+  /** Describes the response or the error. */
+  readonly message: string;
 }
 
 export const isRead = ({ method }: Pick<Request, 'method'>): boolean => /^(GET|HEAD|OPTIONS)$/i.test(method);
@@ -60,8 +70,8 @@ export class Exchanges {
   readonly statuses = new Set<number>();
   /** The first error response that speaks of damaged data. A successful retry does not make up for it. */
   damage: StatusError | undefined;
-  /** The first response with a status of 500 or higher, even if the function has handled it. */
-  serverError: StatusError | undefined;
+  /** All requests that have ended, even if the function has handled their errors. */
+  readonly ended: EndedRequest[] = [];
   /** False as long as it is certain that the call has not changed anything. */
   mayHaveWritten = false;
   /** The writes that have been sent and have not ended yet. They may still take effect. */
@@ -75,7 +85,7 @@ export class Exchanges {
   /** The error of each request that has failed or was told to try again later, and has not been answered since. */
   readonly #unanswered = new Map<string | symbol, { readonly error: unknown; readonly isWrite: boolean }>();
   readonly #accepted = new Set<string | symbol>();
-  readonly #refusals = new Map<string | symbol, StatusError>();
+  readonly #refused = new Set<string | symbol>();
   readonly #inProgress = new Set<Promise<unknown>>();
   #hasWritten = false;
   #refusal: StatusError | undefined;
@@ -98,15 +108,11 @@ export class Exchanges {
     return this.#hasWritten || this.#accepted.size === 0 ? this.#refusal : undefined;
   }
 
-  /** The refusals of the requests that were never accepted, except for normal ones such as 409 and 429. */
-  get refusals(): readonly StatusError[] {
-    return [...this.#refusals].flatMap(([id, error]) => (this.#accepted.has(id) ? [] : error));
-  }
-
   /** Records a response. `answer` describes the request and the response for error messages. */
   answered(request: Request, status: number, answer: string): void {
     const id = identityOf(request);
     this.note(answer);
+    this.ended.push({ ...request, status, message: answer });
     this.lastStatus = status;
     if (isNoAnswer(request, status)) this.#markUnanswered(id, request, new StatusError(answer, status));
     else {
@@ -115,9 +121,9 @@ export class Exchanges {
     }
     if (isRead(request) && status >= 400 && soundsLikeDamage(answer))
       this.damage ??= new StatusError(answer, status);
-    this.hasPolled ||= isRead(request) && (this.#accepted.has(id) || this.#refusals.has(id));
+    this.hasPolled ||= isRead(request) && (this.#accepted.has(id) || this.#refused.has(id));
     if (!isRefusal(status)) this.#accepted.add(id);
-    else if (!ROUTINE_STATUSES.includes(status)) this.#refusals.set(id, new StatusError(answer, status));
+    else if (!ROUTINE_STATUSES.includes(status)) this.#refused.add(id);
     if (isRead(request) && this.#hasWritten) return;
     this.#refusal = this.#accepted.has(id) ? undefined : new StatusError(answer, status);
     if (isRead(request)) return;
@@ -133,6 +139,8 @@ export class Exchanges {
 
   /** Records that a request ended with an error that the function had to handle. */
   failed(request: Request, error: unknown): void {
+    const status = error instanceof StatusError ? error.status : undefined;
+    this.ended.push({ ...request, status, message: messageOf(error) });
     this.#markUnanswered(identityOf(request), request, error);
     this.mayHaveWritten ||= !isRead(request);
     this.#refusal = undefined;
@@ -140,9 +148,7 @@ export class Exchanges {
 
   #markUnanswered(id: string | symbol, request: Request, error: unknown): void {
     this.#unanswered.set(id, { error, isWrite: !isRead(request) });
-    if (!(error instanceof StatusError)) return;
-    if (error.status >= 500) this.serverError ??= error;
-    if (soundsLikeDamage(error.message)) this.damage ??= error;
+    if (error instanceof StatusError && soundsLikeDamage(error.message)) this.damage ??= error;
   }
 
   /** Returns the promise of a request, and remembers it for {@link untilAllEnded}. */
@@ -192,7 +198,7 @@ function subscribeOnce(): void {
   const owners = new WeakMap<object, Exchanges | undefined>();
   const onEnd = ({ request, response, error }: Published): void => {
     const { method, path, host, origin = host } = request;
-    const sent = { method, target: `${origin}${path}` };
+    const sent = { method, target: `${origin}${path}`, node: origin };
     const status = response?.statusCode;
     const owner = owners.get(request);
     if (owner === undefined) return;

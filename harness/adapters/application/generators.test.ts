@@ -28,12 +28,11 @@ test.each([
   { answersAt: 30, checkedAt: 35 },
   { answersAt: Infinity, checkedAt: 65 },
 ])(
-  'if actions work again after $answersAt s, a limit of 5 s ends after $checkedAt s',
+  'if an old session works again after $answersAt s, a limit of 5 s ends after $checkedAt s',
   ({ answersAt, checkedAt }) => {
-    const traffic = new Traffic(['order', 'cancel'], [], 2);
+    const traffic = new Traffic(['order'], [], 1);
     const { key } = traffic.next(turn) as { key: string };
-    for (const f of ['order', 'cancel'])
-      for (const type of ['invoke', 'ok'] as const) traffic.observe({ process: 0, type, f, key });
+    for (const type of ['invoke', 'ok'] as const) traffic.observe({ process: 0, type, f: 'order', key });
     const invariant = {
       name: 'paid',
       kind: 'eventually',
@@ -49,29 +48,11 @@ test.each([
       if (typeof next === 'string') continue;
       calls.push({ f: next.f, key: next.key, second });
       for (const type of ['invoke', next.f === 'paid' || second >= answersAt ? 'ok' : 'info'] as const)
-        final.observe?.({ process: 0, type, f: next.f, key: next.key, value: { replicas: [] } });
+        final.observe?.({ process: 0, type, f: next.f, key: next.key });
     }
     const keysOf = (f: string): unknown[] => calls.filter((call) => call.f === f).map((call) => call.key);
     expect(calls.find(({ f }) => f === 'paid')?.second).toBe(checkedAt);
-    expect(keysOf('paid')).toEqual([key, ...new Set(keysOf('order'))]);
-    // Canceling has worked only after an order, so it is tried only on a key that has one.
-    expect(keysOf('order')).toEqual(expect.arrayContaining(keysOf('cancel')));
-    expect(keysOf('cancel').length > 0).toBe(answersAt < Infinity);
+    // The action is not idempotent, so each attempt has a key of its own, which the invariant must cover.
+    expect(keysOf('paid')).toEqual([key, ...keysOf('order')]);
   },
 );
-
-test('an action that fails every second time has not recovered, so its last call is a failed one', () => {
-  const traffic = new Traffic(['order'], [], 1);
-  for (const type of ['invoke', 'ok'] as const) traffic.observe({ process: 0, type, f: 'order', key: 'k0' });
-  const final = finalOperations([], traffic);
-  const outcomes: string[] = [];
-  for (let second = 0, next; next !== 'done';) {
-    next = final.next({ ...turn, time: second * 1e9 });
-    if (next === 'wait') second++;
-    if (typeof next === 'string') continue;
-    const type = outcomes.length % 2 === 0 ? 'ok' : 'info';
-    outcomes.push(type);
-    final.observe?.({ process: 0, type, f: 'order', value: { replicas: [] } });
-  }
-  expect(outcomes.at(-1)).toBe('info');
-});

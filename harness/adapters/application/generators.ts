@@ -1,8 +1,8 @@
 import type { Key, Operations } from 'knossos-js';
 import { AFTERMATH_NS } from 'knossos-js/authoring';
 import type { Invocation, Observation, OperationGenerator, Property, Turn } from '../../workload.ts';
-import { EarlyRefusals, isRejection, patienceNs, RecoveryProbes, RETRY_NS, STREAK } from '../recovery.ts';
-import { OldKeys, type OldCall } from './old-keys.ts';
+import { patienceNs, RETRY_NS } from '../patience.ts';
+import { Probes, type PlannedProbe } from './probes.ts';
 
 type Next = Invocation<Operations> | 'wait' | 'done';
 
@@ -35,14 +35,6 @@ export class Traffic implements OperationGenerator<Operations> {
    * because `labrys shrink` skips some generated actions.
    */
   readonly keys: Key[] = [];
-  /**
-   * Maps each action that has succeeded to the shortest series of actions on one key that has ended in its success. An
-   * action may have prerequisites. For example, an order must be placed before it can be paid for.
-   */
-  readonly steps = new Map<string, readonly string[]>();
-  /** Maps each process whose latest action was rejected, possibly because of its session, to that action. */
-  readonly rejected = new Map<number, string>();
-  readonly earlyRefusals = new EarlyRefusals();
   /** The actions that have succeeded on each key, in order, and those that may have taken effect on it. */
   readonly #actionsOn = new Map<Key, { readonly succeeded: Set<string>; readonly possible: string[] }>();
   readonly #actions: readonly string[];
@@ -60,7 +52,7 @@ export class Traffic implements OperationGenerator<Operations> {
   /** For each action that comes after another one, that other action and the keys that are ready for it. */
   readonly #followers: ReadonlyMap<string, { readonly first: string; readonly keys: Key[] }>;
   readonly #successes = new Map<string, number>();
-  readonly #followedLast: OldCall[] = [];
+  readonly #followedLast: PlannedProbe[] = [];
   #calls = 0;
 
   constructor(
@@ -106,43 +98,31 @@ export class Traffic implements OperationGenerator<Operations> {
    * retry the idempotent calls that never succeeded, because a fault may have left their keys locked. An application may
    * refuse every duplicate, so those are retried only if it accepts the duplicate of a successful call.
    */
-  get oldCalls(): readonly OldCall[] {
+  get oldKeys(): readonly PlannedProbe[] {
     const all = [...this.#actionsOn];
-    const retries = this.#idempotent.flatMap((action): OldCall[] => {
+    const retries = this.#idempotent.flatMap((action): PlannedProbe[] => {
       const [done] = all.findLast(([, { succeeded }]) => succeeded.has(action)) ?? [];
       const ifAccepted = all
         .filter(([, { succeeded, possible }]) => possible.includes(action) && !succeeded.has(action))
         // A key is most likely to be locked if its retry was refused, which leaves a single possible call.
         .toSorted(([, a], [, b]) => a.possible.length - b.possible.length)
         .slice(0, MAX_RETRIED_LAST)
-        .map(([key]): OldCall => ({ action, key, isRetry: true }));
+        .map(([oldKey]): PlannedProbe => ({ action, oldKey, isRetry: true }));
       return done === undefined || ifAccepted.length === 0
         ? []
-        : [{ action, key: done, isRetry: true, ifAccepted }];
+        : [{ action, oldKey: done, isRetry: true, ifAccepted }];
     });
     return [...this.#followedLast, ...retries];
   }
 
-  /**
-   * If calls share their keys, returns two calls on one new key for each action that has no prerequisites. These are
-   * needed because the recovery probes never repeat a successful action on the same key.
-   */
-  pairsOfCalls(): readonly OldCall[] {
-    if (this.#callsPerKey === 1) return [];
-    return [...this.steps].flatMap(([action, { length }]) => {
-      if (length > 1) return [];
-      const call: OldCall = { action, key: this.newKey(), isRetry: true };
-      return { ...call, ifAccepted: [call] };
-    });
+  /** One call of each action that has succeeded and needs no other action first, to be made with an old session. */
+  get oldSessions(): readonly PlannedProbe[] {
+    return [...this.#successes.keys()].flatMap((action) => (this.#followers.has(action) ? [] : { action }));
   }
 
-  observe(event: Observation<Operations>): void {
-    const { type, process, f, key } = event;
+  observe({ type, f, key }: Observation<Operations>): void {
     if (key === undefined || !this.#actions.includes(f as string)) return;
-    this.earlyRefusals.observe(event);
-    if (isRejection(event)) this.rejected.set(process, f as string);
-    else if (type !== 'invoke') this.rejected.delete(process);
-    this.#learnSteps(type, f as string, key);
+    this.#record(type, f as string, key);
     if (type !== 'invoke' && this.#recent.push(key) > RECENT) this.#recent.shift();
     if (type !== 'info' || !this.#idempotent.includes(f as string) || this.#retried.has(`${f} ${key}`))
       return;
@@ -150,7 +130,7 @@ export class Traffic implements OperationGenerator<Operations> {
     this.#repeats.push({ f, key } as Next);
   }
 
-  #learnSteps(type: Observation<Operations>['type'], f: string, key: Key): void {
+  #record(type: Observation<Operations>['type'], f: string, key: Key): void {
     if (!this.#actionsOn.has(key)) this.keys.push(key);
     const { succeeded, possible } = this.#actionsOn.get(key) ?? {
       succeeded: new Set<string>(),
@@ -160,13 +140,11 @@ export class Traffic implements OperationGenerator<Operations> {
     if (type === 'invoke') possible.push(f);
     if (type === 'fail') possible.splice(possible.lastIndexOf(f), 1);
     if (type !== 'ok' || succeeded.has(f)) return;
-    const steps = [...new Set([...succeeded, ...possible.filter((other) => other !== f), f])];
-    if (steps.length <= (this.steps.get(f)?.length ?? Infinity)) this.steps.set(f, steps);
     succeeded.add(f);
     const successes = (this.#successes.get(f) ?? 0) + 1;
     this.#successes.set(f, successes);
     for (const [action, { first, keys }] of this.#followers)
-      if (first === f && FOLLOWED_LAST.includes(successes)) this.#followedLast.push({ action, key });
+      if (first === f && FOLLOWED_LAST.includes(successes)) this.#followedLast.push({ action, oldKey: key });
       else if (first === f) keys.push(...Array.from({ length: this.#callsPerKey }, () => key));
   }
 }
@@ -176,6 +154,8 @@ export class Traffic implements OperationGenerator<Operations> {
  * for so long.
  */
 const ERRING_NS = AFTERMATH_NS + 3e9;
+/** The errors of an invariant have stopped once this many evaluations in a row have had none. */
+const STREAK = 30;
 /** The time between two evaluations of `always` invariants while the final phase waits, in nanoseconds. */
 const SAMPLE_NS = 1e9 / 15;
 
@@ -183,52 +163,39 @@ const SAMPLE_NS = 1e9 / 15;
 export const EVERY_REPLICA = 'at every replica';
 
 /**
- * Returns the generator of the final phase. It first retries each action until it works again, and only then evaluates
- * the invariants. This keeps the invariants' time limits from running out while a restarted database is still replaying
- * its log. Old keys are tried last, because a retry could repair what the invariants are meant to find. The
- * invariants are then evaluated once more, although those with `forEachKey` only on the old keys.
+ * Returns the generator of the final phase, which begins when the actions work again. It tries the old sessions, and
+ * then evaluates the invariants. Old keys are tried last, because a retry could repair what the invariants are meant to
+ * find. The invariants are then evaluated once more, although those with `forEachKey` only on the old keys.
  */
-export const finalOperations = (
+export function finalOperations(
   invariants: readonly Property[],
   traffic: Traffic,
-): OperationGenerator<Operations> =>
-  new RecoveryProbes(
-    {
-      steps: traffic.steps,
-      newKey: () => traffic.newKey(),
-      earlyRefusals: traffic.earlyRefusals,
-      concurrency: Infinity,
-      rejected: traffic.rejected,
-    },
-    () => {
-      const keys = [...traffic.keys];
-      const oldCalls = [...traffic.oldCalls, ...traffic.pairsOfCalls()];
-      const oldKeys = oldCalls.flatMap(({ key, ifAccepted = [] }) => [
-        key,
-        ...ifAccepted.map((one) => one.key),
-      ]);
-      return oneAfterTheOther(
-        new FinalChecks(invariants, keys),
-        oneAfterTheOther(
-          new OldKeys(oldCalls),
-          new FinalChecks(oldKeys.length > 0 ? invariants : [], [...new Set(oldKeys)]),
-        ),
-      );
-    },
-  );
-
-/** The first generator must not be done while any of its operations is in progress. */
-function oneAfterTheOther(
-  first: OperationGenerator<Operations>,
-  second: OperationGenerator<Operations>,
 ): OperationGenerator<Operations> {
-  let current = first;
+  const probes = traffic.oldKeys;
+  const oldKeys = probes
+    .flatMap((probe) => [probe, ...(probe.ifAccepted ?? [])])
+    .map(({ oldKey }) => oldKey as Key);
+  const newKey = (): Key => traffic.newKey();
+  return oneAfterAnother([
+    () => new Probes(traffic.oldSessions, newKey),
+    () => new FinalChecks(invariants, [...traffic.keys]),
+    () => new Probes(probes, newKey),
+    () => new FinalChecks(oldKeys.length > 0 ? invariants : [], [...new Set(oldKeys)]),
+  ]);
+}
+
+/** Creates each generator when the one before it is done. None may be done while any of its operations is in progress. */
+function oneAfterAnother(steps: (() => OperationGenerator<Operations>)[]): OperationGenerator<Operations> {
+  let current = steps.shift()?.();
   return {
     next(turn) {
-      const next = current.next(turn);
-      return next === 'done' && current === first ? (current = second).next(turn) : next;
+      for (; current; current = steps.shift()?.()) {
+        const next = current.next(turn);
+        if (next !== 'done') return next;
+      }
+      return 'done';
     },
-    observe: (event) => current.observe?.(event),
+    observe: (event) => current?.observe?.(event),
   };
 }
 
@@ -321,12 +288,13 @@ class FinalChecks implements OperationGenerator<Operations> {
     } as Next;
   }
 
-  observe({ process, type, f, key, isRefused }: Observation<Operations>): void {
+  observe({ process, type, f, key, isRefused, hasHandledError }: Observation<Operations>): void {
     if (type === 'invoke') return;
     const invariant = this.#invariants.find(({ name }) => name === f);
-    if (invariant && type === 'ok') this.#owed.set(invariant, (this.#owed.get(invariant) ?? 0) - 1);
-    else if (invariant && !isRefused) this.#owed.set(invariant, STREAK);
-    if (type !== 'ok') this.#nextSample = this.#now + SAMPLE_NS;
+    const hasErred = hasHandledError || (type !== 'ok' && !isRefused);
+    if (invariant && hasErred) this.#owed.set(invariant, STREAK);
+    else if (invariant && type === 'ok') this.#owed.set(invariant, (this.#owed.get(invariant) ?? 0) - 1);
+    if (type !== 'ok' || hasErred) this.#nextSample = this.#now + SAMPLE_NS;
     const queue = this.#underWay.get(process);
     this.#underWay.delete(process);
     if (queue === undefined) return;

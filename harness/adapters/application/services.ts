@@ -1,7 +1,7 @@
 import type { Service } from '../../runtime.ts';
 import type { Random } from '../../random.ts';
 import { passageAboutDamage } from '../../support/error-kinds.ts';
-import { Exchanges, isRead, StatusError, unobserved } from './exchanges.ts';
+import { Exchanges, isRead, StatusError, unobserved, type Request as Sent } from './exchanges.ts';
 import type { Services } from './types.ts';
 
 /** The maximum number of characters of a response that an error message quotes. */
@@ -97,6 +97,7 @@ export function servicesFor(
   const follow = async (
     given: string | URL,
     init: RequestInit,
+    request: Sent,
     redirects = 0,
   ): Promise<[last: Response, wasDone: boolean, origin: Origin]> => {
     const url = new URL(given);
@@ -105,6 +106,7 @@ export function servicesFor(
     const isAddress = /^[\d.]+$|^\[/.test(url.hostname);
     const node = isAddress ? undefined : find(url.hostname);
     if (node) url.host = addressOf(node, url.hostname, port);
+    request.node ??= node?.name ?? url.host;
     const { method = 'GET', redirect = 'follow' } = init;
     exchanges.onRequest?.({ method, url: String(given), body: textOf(init.body), node: node?.name });
     const response = await fetch(url, { ...init, redirect: redirect === 'follow' ? 'manual' : redirect });
@@ -122,13 +124,14 @@ export function servicesFor(
     const [last, wasDone, origin] = await follow(
       next,
       becomesGet ? { ...init, method: 'GET', body: null } : init,
+      request,
       redirects + 1,
     );
     return [last, wasDone || becomesGet, origin.url === next.href ? { ...origin, url: shown } : origin];
   };
   const send = async (given: string | URL, init: RequestInit = {}): Promise<Response> => {
     const { host, pathname, search } = new URL(given);
-    const request = {
+    const request: Sent = {
       method: init.method ?? 'GET',
       target: `${host}${pathname}${search}`,
       body: textOf(init.body),
@@ -137,7 +140,7 @@ export function servicesFor(
     let response, body, mayBeDone, origin;
     if (!isRead(request)) exchanges.pendingWrites.add(request);
     try {
-      [response, mayBeDone, origin] = await follow(given, { ...init, signal: stop });
+      [response, mayBeDone, origin] = await follow(given, { ...init, signal: stop }, request);
       // Read the body here, so that a connection that breaks halfway through it counts as a failed request.
       body = await response.arrayBuffer();
     } catch (error) {

@@ -15,7 +15,7 @@ test('commands run only beside those that their roles allow', () => {
   fc.assert(
     fc.property(names, fc.nat(), fc.array(fc.nat(9), { size: 'medium' }), (all, seed, steps) => {
       const random = seeded(seed);
-      const drivers = new Drivers(selectCommands(all, random), 3, Infinity);
+      const drivers = new Drivers(selectCommands(all, random), 3);
       const [running, started]: [string[], string[]] = [[], []];
       for (const step of steps) {
         const [ended] = running.splice(step, 1);
@@ -75,22 +75,23 @@ test.for<[string, boolean]>([
   expect(mayHaveBeenRefused(await endingOf(`${script}; exit 1`))).toBe(expected);
 });
 
-test('the final phase repeats a driver for a minute at each node, and then a check for 20 s', () => {
-  const selected = { first: undefined, drivers: ['serial_driver_a'], checks: ['finally_a', 'finally_b'] };
-  const drivers = new Drivers(selected, 1, Infinity);
-  for (const type of ['invoke', 'ok'] as const) drivers.observe({ process: 0, type, f: 'serial_driver_a' });
-  const final = finalCommands(selected, drivers, [], (check) => check === 'finally_a');
+test('the final phase repeats a check that may pass later for 20 s at each node', () => {
+  const selected = { first: undefined, drivers: [], checks: ['finally_a', 'finally_b'] };
+  const final = finalCommands(selected, ['n1', 'n2'], (check) => check === 'finally_a');
   const lastCalls: Record<string, number> = {};
   for (let second = 0, next; next !== 'done';) {
     next = final.next({ process: 0, node: 'n1', time: second * 1e9, random: seeded(1) });
     if (next === 'wait') second++;
     if (typeof next === 'string') continue;
-    const name = (next.value as { via?: string } | undefined)?.via ?? next.f;
-    lastCalls[name] = second;
-    const type = name === 'n2' ? 'info' : 'ok';
-    final.observe?.({ process: 0, type, f: next.f, value: { replicas: ['n1', 'n2'] } });
+    lastCalls[`${next.f} ${(next.value as { via: string }).via}`] = second;
+    final.observe?.({ process: 0, type: 'ok', f: next.f });
   }
-  expect(lastCalls).toEqual({ serial_driver_a: 0, n1: 0, n2: 60, finally_a: 80, finally_b: 80 });
+  expect(lastCalls).toEqual({
+    'finally_a n1': 20,
+    'finally_a n2': 40,
+    'finally_b n1': 40,
+    'finally_b n2': 40,
+  });
 });
 
 test.for([

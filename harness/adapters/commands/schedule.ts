@@ -2,7 +2,7 @@
 import type { Operations } from 'knossos-js';
 import type { Random } from '../../random.ts';
 import type { Invocation, Observation, OperationGenerator, Turn } from '../../workload.ts';
-import { EarlyRefusals, patienceNs, RecoveryProbes, RETRY_NS } from '../recovery.ts';
+import { patienceNs, RETRY_NS } from '../patience.ts';
 
 export const ROLES = [
   'first',
@@ -62,29 +62,23 @@ const ANYTIME_SHARE = 0.25;
  * Generates the operations of the main phase for a test template. Every execution of a driver command gets its own key.
  */
 export class Drivers implements OperationGenerator<Operations> {
-  /** The driver commands that have succeeded, except for a `singleton_driver_` command, which runs only once. */
-  readonly repeatable = new Set<string>();
-  readonly earlyRefusals = new EarlyRefusals();
   readonly #drivers: readonly string[];
   readonly #anytime: readonly string[];
   readonly #parallel: number;
-  readonly #until: number;
   readonly #running: string[] = [];
   /** The driver command that will start next. A serial driver has to wait until all other drivers have exited. */
   #chosen: string | undefined;
   #hasSingletonEnded = false;
   #keys = 0;
 
-  /** @param until the time at which the load ends, in nanoseconds since the start of the run */
-  constructor({ drivers, checks }: SelectedCommands, parallel: number, until: number) {
+  constructor({ drivers, checks }: SelectedCommands, parallel: number) {
     this.#drivers = drivers;
     this.#anytime = named(checks, 'anytime');
     this.#parallel = parallel;
-    this.#until = until;
   }
 
-  next({ time, random }: Turn): Next {
-    if (time >= this.#until || this.#hasSingletonEnded) return 'done';
+  next({ random }: Turn): Next {
+    if (this.#hasSingletonEnded) return 'done';
     const drivers = this.#running.filter(isDriver);
     const mayCheck = this.#anytime.length > 0 && drivers.length === this.#running.length;
     if (mayCheck && random.fraction() < ANYTIME_SHARE) return { f: random.pick(this.#anytime) } as Next;
@@ -93,21 +87,13 @@ export class Drivers implements OperationGenerator<Operations> {
     const isShared = [f, ...drivers].every((name) => roleOf(name) === 'parallel_driver');
     if (drivers.length >= (isShared ? this.#parallel : 1)) return 'wait';
     this.#chosen = undefined;
-    return { f, key: this.nextKey() } as Next;
+    return { f, key: `k${this.#keys++}` } as Next;
   }
 
-  nextKey(): string {
-    return `k${this.#keys++}`;
-  }
-
-  observe(event: Observation<Operations>): void {
-    const { type, f } = event;
-    this.earlyRefusals.observe(event);
+  observe({ type, f }: Observation<Operations>): void {
     if (type === 'invoke') return void this.#running.push(f as string);
     this.#running.splice(this.#running.indexOf(f as string), 1);
     this.#hasSingletonEnded ||= roleOf(f as string) === 'singleton_driver';
-    if (type === 'ok' && named([f as string], 'parallel_driver', 'serial_driver').length > 0)
-      this.repeatable.add(f as string);
   }
 }
 
@@ -118,18 +104,15 @@ export interface FinalCheck {
 }
 
 /**
- * Returns the generator for the final phase, which runs one command at a time. It repeats the driver commands until
- * they work again, and then runs each of the template's checks at each of the `nodes`. An `eventually_` command runs
- * only once, because it may change data. A check is repeated for a while if `mayPassLater` returns true after it has
- * ended.
+ * Returns the generator for the final phase, which runs each of the template's checks at each of the `nodes`, one at a
+ * time. An `eventually_` command runs only once, because it may change data. A check is repeated for a while if
+ * `mayPassLater` returns true after it has ended.
  */
 export function finalCommands(
   { checks }: SelectedCommands,
-  drivers: Drivers,
   nodes: readonly string[],
   mayPassLater: (check: string) => boolean,
 ): OperationGenerator<Operations> {
-  const steps = new Map([...drivers.repeatable].map((name) => [name, [name]]));
   const left = checks.flatMap((f): readonly { f: string; via?: string }[] =>
     nodes.length < 2 || roleOf(f) === 'eventually' ? [{ f }] : nodes.map((via) => ({ f, via })),
   );
@@ -138,27 +121,23 @@ export function finalCommands(
   let began: number | undefined;
   /** The time for which it had been repeated when its latest execution began. */
   let repeatedNs = 0;
-  const { earlyRefusals } = drivers;
-  return new RecoveryProbes(
-    { steps, newKey: () => drivers.nextKey(), earlyRefusals, concurrency: 1 },
-    () => ({
-      next({ time }) {
-        now = time;
-        if (time < dueAt) return 'wait';
-        if (left[0] === undefined) return 'done';
-        const { f, via } = left[0];
-        dueAt = Infinity;
-        repeatedNs = time - (began ??= time);
-        return { f, value: via ? { via } : undefined } as Next;
-      },
-      observe({ type, f, isRefused }) {
-        if (type === 'invoke') return;
-        const isRepeated = repeatedNs < patienceNs(isRefused) && mayPassLater(f as string);
-        dueAt = isRepeated ? now + RETRY_NS : 0;
-        if (isRepeated) return;
-        left.shift();
-        began = undefined;
-      },
-    }),
-  );
+  return {
+    next({ time }) {
+      now = time;
+      if (time < dueAt) return 'wait';
+      if (left[0] === undefined) return 'done';
+      const { f, via } = left[0];
+      dueAt = Infinity;
+      repeatedNs = time - (began ??= time);
+      return { f, value: via ? { via } : undefined } as Next;
+    },
+    observe({ type, f, isRefused }) {
+      if (type === 'invoke') return;
+      const isRepeated = repeatedNs < patienceNs(isRefused) && mayPassLater(f as string);
+      dueAt = isRepeated ? now + RETRY_NS : 0;
+      if (isRepeated) return;
+      left.shift();
+      began = undefined;
+    },
+  };
 }

@@ -5,8 +5,7 @@ import { seeded } from '../../random.ts';
 import { soundsLikeDamage } from '../../support/error-kinds.ts';
 import { excerptOf, lastOutputLines } from '../../support/last-output.ts';
 import type { System } from '../../system.ts';
-import { COMMANDS, type Evaluation, type Probe, type Property } from '../../workload.ts';
-import type { ProbeOutput } from '../recovery.ts';
+import { COMMANDS, type Evaluation, type Property } from '../../workload.ts';
 import {
   isRoutine,
   mayHaveBeenRefused,
@@ -65,7 +64,6 @@ async function startCommands(run: CommandsRun, folder: string | undefined): Prom
   const executions = resources.use(new Executions(run, template, options.wait * 1000));
   if (selection.first !== undefined) await executions.first(selection.first);
   const names = [...selection.drivers, ...selection.checks];
-  let drivers: Drivers;
   /** The nodes to which the commands can be directed. A command in a container chooses its own. */
   let served: readonly string[] = [];
   const owned = resources.move();
@@ -77,11 +75,11 @@ async function startCommands(run: CommandsRun, folder: string | undefined): Prom
     })),
     main() {
       executions.loadEnd = run.time.now() + run.loadMs * 1e6;
-      return (drivers = new Drivers(selection, options.parallel, executions.loadEnd));
+      return new Drivers(selection, options.parallel);
     },
     final() {
       executions.isFinalPhase = true;
-      return finalCommands(selection, drivers, served, (check) => executions.mayPassLater(check));
+      return finalCommands(selection, served, (check) => executions.mayPassLater(check));
     },
     async open({ node, nodes }) {
       if (folder !== undefined) served = nodes.map(({ name }) => name);
@@ -136,8 +134,6 @@ class Executions implements AsyncDisposable {
    * changed the data, and may not expect to run again.
    */
   readonly #haveRun = new Set<string>();
-  /** The nodes through which each driver command has succeeded. */
-  readonly #nodesOf = new Map<string, Set<string>>();
   /** The lines that driver commands have printed when they succeeded, without their numbers. */
   readonly #usualLines = new Set<string>();
   /** The commands that have printed an error when they could not reach a service. */
@@ -168,11 +164,10 @@ class Executions implements AsyncDisposable {
     name: string,
     own: string | undefined,
     { key, value, signal }: Call,
-  ): Promise<Evaluation | ProbeOutput | undefined> {
+  ): Promise<Evaluation | undefined> {
     this.#latest.delete(name);
     if (roleOf(name) === 'finally' && this.#killed !== undefined)
       throw new ExpectedError(`was not run, because ${this.#killed} did not exit on its own`);
-    const probe = isDriver(name) ? (value as Probe | undefined) : undefined;
     const { via } = (value ?? {}) as Partial<FinalCheck>;
     const node = via ?? own;
     const { kind, what, brief, lastLines, isDoubtful, ending } = await this.#execute(
@@ -185,11 +180,9 @@ class Executions implements AsyncDisposable {
     if ((kind === 'ok' || kind === 'unreachable') && roleOf(name) === 'finally') this.#haveRun.add(name);
     if (kind === 'ok' && !isDriver(name)) return true;
     if (kind === 'ok') {
-      const nodes = this.#nodesOf.get(name) ?? new Set();
-      if (node !== undefined) this.#nodesOf.set(name, nodes.add(node));
       for (const line of lastLines)
         if (this.#usualLines.size < MAX_USUAL_LINES) this.#usualLines.add(withoutNumbers(line));
-      return probe && { replicas: [...nodes].toSorted() };
+      return undefined;
     }
     const place = via === undefined ? '' : `at ${via}, `;
     if (kind === 'failed' && this.#haveRun.has(name))
@@ -261,7 +254,7 @@ class Executions implements AsyncDisposable {
     );
     this.#running.add(running);
     const ending = await running.finally(() => this.#running.delete(running));
-    if (ending.isLate && loadMs > 0) this.#killed ??= name;
+    if (ending.isLate && !this.isFinalPhase) this.#killed ??= name;
     const meaning = meaningOf(ending);
     const prefix = `${(this.loadEnd === 0 ? 0 : began / 1e9).toFixed(3)} ${name}${call.key ? ` ${call.key}` : ''}`;
     for (const line of ending.lines) clientLog(`${prefix}: ${line}`);

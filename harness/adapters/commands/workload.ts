@@ -1,5 +1,5 @@
 import { COMMANDS, type AnyWorkload, type Workload } from '../../workload.ts';
-import { patienceNs, RECOVERY_MS } from '../recovery.ts';
+import { patienceNs } from '../patience.ts';
 
 export interface Options {
   /** The number of `parallel_driver_` commands that run at the same time. */
@@ -47,7 +47,7 @@ const commands: Workload<never, Options> = {
   pace: ({ wait }, loadMs) => ({ rate: RATE, deadlineMs: loadMs + wait * 1000 + 30_000 }),
   main: () => [],
   final: () => [],
-  finalWaitMs: ({ wait }) => RECOVERY_MS + SLOW_CHECKS * (wait * 1000 + patienceNs(true) / 1e6),
+  finalWaitMs: ({ wait }) => SLOW_CHECKS * (wait * 1000 + patienceNs(true) / 1e6),
   checkers: () => [],
 };
 

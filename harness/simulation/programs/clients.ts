@@ -6,6 +6,7 @@
 import type { Call, ClientBinding, Session, StartedWorkload } from '../../client.ts';
 import { formChooser } from '../../support/choose-form.ts';
 import { HttpRequests } from '../../drive/http-requests.ts';
+import type { CallDetails } from '../../drive/operation.ts';
 import { servicesOfNodes } from '../../support/node-services.ts';
 import { resolveOwnPackages } from '../../support/resolve-packages.ts';
 import type { Node } from '../../runtime.ts';
@@ -167,6 +168,7 @@ async function invoke(
     session: call.session,
     form: call.form,
     answeredBy: (node: unknown) => send('answeredBy', id, String(node)),
+    noteDetails: (details: CallDetails) => send('details', id, details),
     get signal() {
       return signalOf(id);
     },

@@ -9,7 +9,7 @@ import type { ClusterSpec, Member, Node } from '../../runtime.ts';
 import type { Settings, System, SystemContext } from '../../system.ts';
 import type { ProgramMachine } from './machine.ts';
 import { pack, packError, unpack, unpackError, type PackedError } from './values.ts';
-import { ClientCall } from '../../drive/operation.ts';
+import { ClientCall, type CallDetails } from '../../drive/operation.ts';
 import { ClientSession } from '../../drive/sessions.ts';
 
 /** The settings that the clients' program receives as its command-line argument. */
@@ -61,6 +61,7 @@ export type FromClients =
   | readonly ['token', id: number, isSet: boolean]
   | readonly ['answeredBy', id: number, node: string]
   | readonly ['form', id: number, name: string]
+  | readonly ['details', id: number, CallDetails]
   | readonly ['uses', client: number, node: string]
   | readonly ['node', request: number, node: string, method: keyof Node, args: readonly unknown[]];
 
@@ -226,6 +227,8 @@ export class RemoteSystem {
         const call = this.#operations.get(id);
         return call instanceof ClientCall ? call.noteForm(message[2]) : undefined;
       }
+      case 'details':
+        return (this.#operations.get(id) as Partial<ClientCall> | undefined)?.noteDetails?.(message[2]);
       case 'uses':
         // Read the node's `address` property, because the driver watches for that access to learn which nodes a client
         // uses.

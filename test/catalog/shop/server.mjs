@@ -92,6 +92,8 @@ function api() {
       return [500, `<style>${'p { margin: 0 }'.repeat(200)}</style><p>the index is corrupt</p>`];
     if (behavior === 'updates-stay-down' && isBack() && (await ask('get', key))[0] === 200)
       return [500, 'the statement is gone'];
+    if (behavior === 'leader-moves') await ask('count');
+    if (behavior === 'leader-moves' && (name === 'api1') === isBack()) return [503, 'this is a standby'];
     if (behavior === 'no-route') return [404, 'no such route'];
     if (behavior === 'loses-sessions' && writes % 5 === 0) return [401, 'who are you?'];
     if (behavior === 'keys-in-memory')
@@ -147,6 +149,10 @@ function api() {
       return [403, 'the session is broken'];
     if (method === 'POST' && token?.endsWith('old') && behavior === 'old-logins-lock' && isBack())
       return [423, 'the session is locked'];
+    if (method === 'POST' && token?.endsWith('old') && behavior === 'old-logins-crash' && isBack())
+      return [500, 'the session cannot be loaded'];
+    if (resource === 'accounts')
+      return (behavior === 'accounts-exist' ? ++requests > 3 : isBack()) ? [409, 'not now'] : [201, key];
     // The first call with a key places an order, and the second one pays for it.
     if (resource === 'rpc' && !seen.has(key)) return (seen.add(key), await ask('insert', key));
     if (resource === 'rpc') return ++requests % 5 === 0 ? [409, 'a conflict'] : await ask('charge', key);
@@ -158,16 +164,16 @@ function api() {
     if (
       resource === 'payments' &&
       behavior.startsWith('old-orders-') &&
-      (await ask('get', key))[1].newer > 25
+      (await ask('get', key))[1].newer > 10
     )
       return behavior === 'old-orders-lock' && name === 'api1' ? [200, 'paid'] : OLD_ORDERS[behavior];
-    if (resource === 'payments' && behavior === 'recharges-old' && (await ask('get', key))[1].newer > 25)
+    if (resource === 'payments' && behavior === 'recharges-old' && (await ask('get', key))[1].newer > 10)
       return await ask('charge', key);
     if (resource === 'receipts')
       return behavior === 'no-receipts' || (behavior === 'receipts-stop' && isBack())
         ? [403, 'not allowed']
         : [200, key];
-    if (resource === 'payments' && behavior === 'drops-old-paid' && (await ask('get', key))[1].newer > 25)
+    if (resource === 'payments' && behavior === 'drops-old-paid' && (await ask('get', key))[1].newer > 10)
       return await ask('delete', key).then(() => [200, 'paid']);
     if (resource === 'payments' && behavior === 'payments-get-lost' && ++requests % 4 === 0)
       return [404, 'no such order'];

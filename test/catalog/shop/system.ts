@@ -53,7 +53,7 @@ export default defineSystem({
     crash: { about: 'whether the database exits on its own: never or once', default: 'never' },
   },
   roles: { names: ['db', 'api'], of: async ({ name }) => (name === 'db' ? 'db' : 'api') },
-  expectedErrors: [/shedding load/],
+  expectedErrors: [/shedding load/, /this is a standby/],
   serves: ({ name }) => name !== 'db',
   recipe: (self, [db], { options }) => ({
     command: [
@@ -251,6 +251,11 @@ export default defineSystem({
       actions: {
         order: async (context) => (await order(context), (await send('GET', 'receipts')(context)).text()),
       },
+      invariants: charged,
+    }),
+    application({
+      name: 'accounts',
+      actions: { order: async (context) => (await send('POST', 'accounts')(context), await order(context)) },
       invariants: charged,
     }),
     application({

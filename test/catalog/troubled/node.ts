@@ -99,6 +99,16 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       return trouble === 'copy-lags' ? Math.max(0, 4 - checks) : Number(trouble === 'copy-differs');
     };
 
+    const requestsIn: number[] = [];
+    const isWithinQuota = (): boolean => {
+      const minute = Math.floor(upMs() / 60_000);
+      return (requestsIn[minute] = (requestsIn[minute] ?? 0) + 1) <= 100;
+    };
+    /** The keys are numbered in the order in which they come into use. */
+    let firstKey: number | undefined;
+    const isNew = (key: Key): boolean =>
+      Number(String(key).slice(1)) > (firstKey ??= Number(String(key).slice(1))) + 10;
+
     const serve = async (request: Request): Promise<unknown> => {
       const { f } = request;
       if (request.key === CHECKSUM) return checksum();
@@ -137,6 +147,18 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
         throw new NotApplied('the pool is exhausted');
       if (trouble === 'contention' && f !== 'read' && random.below(4) > 0)
         throw new NotApplied('the transaction conflicted');
+      if (trouble === 'new-keys-refused' && wasRestarted && f !== 'read' && isNew(request.key))
+        throw new NotApplied('there is no room for another key');
+      const isArchived = wasRestarted && id === 'n3' && request.key === 'x0';
+      if (
+        isArchived &&
+        (trouble === 'old-key-unreadable' || (trouble === 'archive-warms-up' && upMs() < 4000))
+      )
+        throw new Error('the archive is offline');
+      if (trouble === 'rate-limit' && !isWithinQuota()) throw new NotApplied('the rate limit is exceeded');
+      if (trouble === 'stays-throttled' && wasRestarted && random.below(12) > 0)
+        throw new NotApplied('the rate limit is exceeded');
+      if (trouble === 'cancel-stays-dead' && wasRestarted && f === 'cancel') return false;
       if (trouble === 'stops-confirming' && wasRestarted && id === 'n3' && f === 'finish') return undefined;
       if (trouble === 'never-writes' && f !== 'read') throw new NotApplied('the store is read-only');
       if (isUnlucky && f === 'read') throw new Error('checksum mismatch');

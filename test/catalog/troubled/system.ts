@@ -16,6 +16,9 @@ const strict = (binding: ClientBinding, names: readonly string[]): ClientBinding
     if (trouble === 'login-damaged') throw new Error('the table of users is corrupt');
     if (trouble === 'login-fails') throw new Error('internal error');
     if (trouble === 'login-refused') throw new NotApplied('there are too many clients');
+    const { process, time, settings } = connection;
+    if (settings.options['trouble'] === 'login-stays-dead' && process % 6 === 0 && time.now() > 1e9)
+      throw new Error('the account is locked');
     const client = await binding.open(connection);
     const ask = async (f: string, call: Call): Promise<unknown> =>
       await client[f]?.(
