@@ -9,25 +9,45 @@ import type { Callbacks, OperationGenerator } from '../workload.ts';
 import type { DriveRequest } from './request.ts';
 import { generatorOf } from './source.ts';
 import type { Started } from './start-workload.ts';
+import type { EndedAttempt } from './working-operations.ts';
 import { ignoringFullDisk } from '../record/full-disk.ts';
+
+export interface WatchedCallbacks {
+  /** Sets the function that is called whenever a callback has ended, unless a client had tried to withdraw it. */
+  readonly watchCallbacks?: ((listener: (attempt: EndedAttempt) => void) => void) | undefined;
+}
+
+const ABANDONED = 'the node closed the connection';
 
 /**
  * Adds the workload's callbacks to a run, if it has any. Disposing of the result stops only the callbacks, and not the
  * rest of the workload.
  */
-export async function withCallbacks(request: DriveRequest, started: Started): Promise<Started> {
+export async function withCallbacks(
+  request: DriveRequest,
+  started: Started,
+): Promise<Started & WatchedCallbacks> {
   const { workload, binding } = started;
   const { callbacks } = workload;
   if (callbacks === undefined) return { ...started, [Symbol.asyncDispose]: async () => {} };
   const calls = new CallbackRecorder(request, callbacks.f);
   const server = request.traits.hasVirtualTime ? undefined : await serve(request, calls);
   const urlOf = (key: Key): string => `${server?.url ?? ''}${key}`;
-  const requestAs: Connection['requestAs'] = (node, url) =>
-    new Promise((resolve) => calls.begin(node, url, (status) => resolve(status === 200)));
+  const requestAs: Connection['requestAs'] = (node, url, signal) =>
+    new Promise((resolve) => {
+      const abandon = calls.begin(node, url, (status) => resolve(status === 200));
+      signal?.addEventListener('abort', () => (abandon(), resolve(false)));
+    });
   const open: ClientBinding['open'] = async (connection) =>
-    passingUrls(await binding.open(server ? connection : { ...connection, requestAs }), callbacks, urlOf);
+    passingUrls(
+      await binding.open(server ? connection : { ...connection, requestAs }),
+      callbacks,
+      urlOf,
+      calls.withdrawn,
+    );
   return {
     ...started,
+    watchCallbacks: (listener) => void (calls.onEnd = listener),
     workload: { ...workload, main: (...args) => (calls.source = generatorOf(workload.main(...args))) },
     binding: { ...binding, open },
     async [Symbol.asyncDispose]() {
@@ -37,19 +57,22 @@ export async function withCallbacks(request: DriveRequest, started: Started): Pr
   };
 }
 
-/** Wraps a client so that callback URLs are added to the input of each method. */
+/** Wraps a client so that callback URLs are added to the input of each method. It collects the `withdrawn` keys. */
 function passingUrls(
   client: Client<Operations>,
   callbacks: Callbacks<Operations>,
   urlOf: (key: Key) => string,
+  withdrawn: Set<Key>,
 ): Client<Operations> {
   return new Proxy(client, {
     get(target, f) {
       const method: unknown = Reflect.get(target, f);
       if (typeof method !== 'function') return method;
       if (typeof f === 'symbol') return method.bind(target);
-      return (call: Call): unknown =>
-        method.call(target, { ...call, value: callbacks.withUrls(f, call.value, urlOf) });
+      return (call: Call): unknown => {
+        if (f === callbacks.withdrawnBy) withdrawn.add(call.key);
+        return method.call(target, { ...call, value: callbacks.withUrls(f, call.value, urlOf) });
+      };
     },
   });
 }
@@ -61,6 +84,9 @@ function passingUrls(
 class CallbackRecorder {
   /** The generator of the main phase, or undefined if that phase has not begun yet. */
   source: OperationGenerator<Operations> | undefined;
+  onEnd: ((attempt: EndedAttempt) => void) | undefined;
+  /** The keys of the callbacks that a client has tried to withdraw, and that a node may therefore abandon. */
+  readonly withdrawn = new Set<Key>();
   readonly #request: DriveRequest;
   readonly #f: string;
   readonly #random: Random;
@@ -95,6 +121,11 @@ class CallbackRecorder {
     const idle = this.#idle.get(node) ?? [];
     this.#idle.set(node, idle);
     const process = idle.pop() ?? FIRST_CALLBACK_PROCESS + this.#processes++;
+    const invokedAt = time.now();
+    const report = (failure?: EndedAttempt['failure']): void => {
+      if (!this.withdrawn.has(key))
+        this.onEnd?.({ name: f, node, invokedAt, endedAt: time.now(), failure, isRequest: true });
+    };
     const finish = (): void => {
       timer.cancel();
       this.#waiting.delete(finish);
@@ -102,6 +133,7 @@ class CallbackRecorder {
       // ended.
       ignoringFullDisk(() => recorder.end(process, 'ok', f, key, answer.output));
       source?.observe?.({ process, type: 'ok', f, key, value: answer.output });
+      report();
       idle.push(process);
       respond(answer.fails ? 500 : 200);
     };
@@ -113,10 +145,9 @@ class CallbackRecorder {
     return () => {
       if (!this.#waiting.delete(finish)) return;
       timer.cancel();
-      ignoringFullDisk(() =>
-        recorder.end(process, 'info', f, key, undefined, 'the node closed the connection'),
-      );
+      ignoringFullDisk(() => recorder.end(process, 'info', f, key, undefined, ABANDONED));
       source?.observe?.({ process, type: 'info', f, key });
+      report({ kind: 'error', message: ABANDONED });
     };
   }
 

@@ -1,7 +1,7 @@
 import type { ClientBinding } from '../client.ts';
 import { EnvironmentError, LabrysError, UsageError } from '../errors.ts';
 import { AssertionRecorder } from './assertions.ts';
-import { withCallbacks } from './callbacks.ts';
+import { withCallbacks, type WatchedCallbacks } from './callbacks.ts';
 import { readySeconds, startShare, untilAllReady } from './ready.ts';
 import { withOwnKeys } from './own-keys.ts';
 import type { DriveRequest, DriveSummary } from './request.ts';
@@ -38,7 +38,7 @@ export async function drive(given: DriveRequest): Promise<DriveSummary> {
     await given.cluster.assertions?.finish();
     assertions.end();
   });
-  let started: Started;
+  let started: Started & WatchedCallbacks;
   try {
     await prepareCluster(given);
     await given.beforeLoad?.();
@@ -49,7 +49,7 @@ export async function drive(given: DriveRequest): Promise<DriveSummary> {
     if (given.signal.aborted) return emptySummary(given);
     throw error;
   }
-  const request = { ...given, workload: started.workload };
+  const request = { ...given, workload: started.workload, watchCallbacks: started.watchCallbacks };
   const existedBefore = request.cluster.nodes.some(({ restartedBy }) => restartedBy !== undefined);
   const binding = existedBefore ? withOwnKeys(started.binding, request.plan.run) : started.binding;
   for (const { name, ...details } of started.properties)

@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import type { Key, Operations, Outcome } from 'knossos-js';
-import type { Call, Client } from '../client.ts';
+import type { Call, Client, AttemptFailure } from '../client.ts';
 import { ClientFailure, EnvironmentError, UsageError } from '../errors.ts';
 import { noAnswerIn } from '../support/error-kinds.ts';
 import type { Phase } from '../record/plan.ts';
@@ -31,7 +31,7 @@ import { ClientSession, Sessions, type SessionRules } from './sessions.ts';
 import type { SuspectNodes } from './suspect-nodes.ts';
 import { TargetedReads } from './targeted-reads.ts';
 import { messageOf, withTimeout } from './timeout.ts';
-import { CONNECT, type Failure, type WorkingOperations } from './working-operations.ts';
+import { CONNECT, type WorkingOperations } from './working-operations.ts';
 
 export interface Counts extends OutcomeCounts {
   /** The number of scheduled operations that were dropped because all clients were busy. */
@@ -52,8 +52,8 @@ const TOKEN_UNUSED =
 
 const NO_NEW_TOKEN = 'the client discarded its session token and returned without setting a new one';
 
-const NOTHING_RECEIVED: Failure = { kind: 'fruitless', message: 'the consumer received nothing' };
-const NOT_WITHDRAWN: Failure = { kind: 'fruitless', message: 'the queue declined it' };
+const NOTHING_RECEIVED: AttemptFailure = { kind: 'fruitless', message: 'the consumer received nothing' };
+const NOT_WITHDRAWN: AttemptFailure = { kind: 'fruitless', message: 'the queue declined it' };
 
 export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientMistakesOptions {
   readonly nodes: readonly Node[];
@@ -355,7 +355,7 @@ export class Load {
   }
 
   #connect(worker: ClientWorker): void {
-    const track = (failure?: Failure): void => {
+    const track = (failure?: AttemptFailure): void => {
       const [{ node, process }, now] = [worker, this.#time.now()];
       this.#request.working.add({
         name: CONNECT,
@@ -713,7 +713,7 @@ export class Load {
     const { f, node, process, key, value, isRead, isRefused, details } = operation;
     const endedAt = this.#time.now();
     const isAnswered = type === 'ok' || details?.isProperAnswer === true;
-    const failure: Failure | undefined = isAnswered
+    const failure: AttemptFailure | undefined = isAnswered
       ? this.#fruitless(f, output)
       : { kind: isRefused ? 'refusal' : 'error', message: error };
     working.add({
@@ -722,6 +722,7 @@ export class Load {
       invokedAt,
       endedAt,
       failure,
+      isWrite: !isRead,
       process: isRead || type === 'info' ? undefined : process,
       // An application's keys are used only a few times, and its actions may compete for them.
       key: isRead || hasProperties ? undefined : key,
@@ -746,7 +747,7 @@ export class Load {
   }
 
   /** A consumer that no longer receives anything does not work, and neither does a queue that cancels no job. */
-  #fruitless(f: string, output: unknown): Failure | undefined {
+  #fruitless(f: string, output: unknown): AttemptFailure | undefined {
     const { takes, withdrawal } = this.#request;
     if (f === withdrawal) return output === false ? NOT_WITHDRAWN : undefined;
     const isEmpty = output === null || (Array.isArray(output) && output.length === 0);

@@ -1,20 +1,11 @@
 import type { Key, Operations } from 'knossos-js';
-import type { Call, ChooseForm, Session } from '../client.ts';
+import type { Call, CallDetails, ChooseForm, Session } from '../client.ts';
 import { ExpectedError } from '../errors.ts';
 import { formChooser, usualForm } from '../support/choose-form.ts';
 import type { Afterwards, Invocation } from '../workload.ts';
 import type { ClientWorker } from './client-worker.ts';
 import { HttpRequests } from './http-requests.ts';
 import type { ClientSession } from './sessions.ts';
-import type { Attempt } from './working-operations.ts';
-
-/** What an adapter knows about a call of the user's code, beyond its outcome. */
-export interface CallDetails {
-  /** The requests that have ended during the call. The name of a request is the same in every call. */
-  readonly requests: readonly Pick<Attempt, 'name' | 'node' | 'failure'>[];
-  /** True if the call had no effect, but the user has declared that this is a proper answer. */
-  readonly isProperAnswer?: boolean;
-}
 
 /** An operation that a worker has invoked, with the state that the driver keeps while it is pending. */
 export class Operation {

@@ -1,8 +1,7 @@
 import type { Operations } from 'knossos-js';
-import type { Call, Client, ClientBinding } from '../client.ts';
-import type { CallDetails, ClientCall } from './operation.ts';
+import type { AdapterCall, Call, Client, ClientBinding } from '../client.ts';
 
-type Method = (call: Call) => Promise<unknown>;
+type Method = (call: AdapterCall) => Promise<unknown>;
 
 /**
  * Matches the key suffix of any run, not just this one. Each run appends a suffix to its keys, made from the digits of
@@ -42,7 +41,7 @@ export function withOwnKeys(binding: ClientBinding, run: string): ClientBinding 
           if (typeof method !== 'function') return method;
           if (typeof name === 'symbol') return method.bind(target);
           const isTransaction = name === 'txn';
-          return async (call: Call): Promise<unknown> => {
+          return async (call: AdapterCall): Promise<unknown> => {
             const output = await method.call(target, {
               key: lengthen(call.key) as Call['key'],
               value: isTransaction ? renameSteps(call.value, lengthen) : call.value,
@@ -50,11 +49,11 @@ export function withOwnKeys(binding: ClientBinding, run: string): ClientBinding 
               session: call.session,
               answeredBy: call.answeredBy,
               form: call.form,
-              noteDetails: (details: CallDetails) => (call as ClientCall).noteDetails(details),
+              noteDetails: (details) => call.noteDetails?.(details),
               get signal() {
                 return call.signal;
               },
-            } as Call);
+            });
             if (isTransaction) return renameSteps(output, shorten);
             return call.key === undefined ? ownKeys(output) : output;
           };

@@ -30,8 +30,11 @@ const catchUpMs = 1000;
 const untriedMs = 2000;
 /** A run in which no write has succeeded is bad news if this many have been tried. */
 const leastFailedWrites = 10;
-/** Errors have stopped once this many operations have been answered since the last one, and this much time has passed. */
-const withoutErrors = { operations: 50, ns: 1e9 };
+/**
+ * Errors have stopped once this many operations have been answered since the last one, and this much time has passed.
+ * Rare errors must also have paused so many times as long as ever before.
+ */
+const withoutErrors = { operations: 50, ns: 1e9, pauses: 5 };
 /** If there are no errors after the faults, a slow load does not have to wait for more operations after this time. */
 const calmNs = 3e9;
 /**
@@ -67,7 +70,7 @@ export interface RecoveryCheckRequest extends DriveRequest {
  *   A node that appears to work may have stopped taking part in elections or replication, which becomes visible only
  *   when another node is missing.
  * - Everything that worked before must work again ({@link WorkingOperations}). Otherwise the run is undecided. An
- *   application, or a system that has a rate limit, gets a second chance under a gentle load.
+ *   application, or a system that is slow or has a rate limit, gets a second chance under a gentle load.
  * - Errors must stop. The load goes on until they do, or until the faults no longer explain them.
  *
  * A failure counts as a violation only if the same run shows that the system can do better. That is the case if the
@@ -183,8 +186,8 @@ export class RecoveryCheck {
     // Requests that hang become errors only at their deadlines, which may pass while the load is ending.
     while (mayWork && this.#mayStillErr)
       mayWork = await this.#withLoad(phase, source, () => this.#until(() => !this.#mayStillErr));
-    const getsMoreTime = ({ name, error }: Suspicion): boolean =>
-      name !== undefined && (!isStore || soundsLikeRateLimit(error));
+    const getsMoreTime = ({ name, failure }: Suspicion): boolean =>
+      name !== undefined && (!isStore || failure.kind === 'slowness' || soundsLikeRateLimit(failure.message));
     // If a whole operation is failing, so are its keys and clients.
     const [first] = problems.toSorted((a, b) => Number(a.name === undefined) - Number(b.name === undefined));
     if (first && !getsMoreTime(first)) this.#report(first, `${seconds} s`);
@@ -261,7 +264,9 @@ export class RecoveryCheck {
     return (
       invokedAt >= this.#healedAt &&
       time.now() < explainedUntil + pastAftermathNs + delayNs &&
-      (working.withoutError < withoutErrors.operations || time.now() < endedAt + withoutErrors.ns)
+      (working.withoutError <
+        Math.max(withoutErrors.operations, withoutErrors.pauses * working.longestPause) ||
+        time.now() < endedAt + withoutErrors.ns)
     );
   }
 
@@ -316,16 +321,16 @@ export class RecoveryCheck {
     return true;
   }
 
-  #report({ what, before, error, isRefusal }: Suspicion, waited: string): void {
+  #report({ what, before, failure: { kind, message } }: Suspicion, waited: string): void {
     const { plan, workload } = this.#request;
     const when = plan.faults.length > 0 ? 'all faults were healed' : 'the load should have ended';
     this.#doubt(
       [
         `${what} after ${when}${before ? `, although ${before}` : ''}`,
         `Labrys waited for ${waited}`,
-        error && `The last error was “${error.slice(0, 200)}”`,
+        message && `The last error was “${message.slice(0, 200)}”`,
         workload.hasProperties &&
-          isRefusal &&
+          kind === 'refusal' &&
           'If such a refusal is a proper answer, as when a shop has sold out, make the action throw NotApplied',
       ]
         .filter(Boolean)
@@ -420,7 +425,7 @@ export class RecoveryCheck {
     const writesWithin = async (limit: number): Promise<boolean> =>
       !(await this.#until(hasWritten, limit)) || hasWritten();
     if (await writesWithin(seconds)) return true;
-    const isLimited = this.#suspicions.some(({ error }) => soundsLikeRateLimit(error));
+    const isLimited = this.#suspicions.some(({ failure }) => soundsLikeRateLimit(failure.message));
     if (isLimited && (await writesWithin(gentle.rounds * gentle.seconds))) return true;
     this.#mayBeClient ||= this.#request.programs?.hasFailedSince(since) === true;
     return false;

@@ -9,6 +9,7 @@ import { noJournal } from '../record/heal-journal.ts';
 import type { Node } from '../runtime.ts';
 import { hasElections, intolerancesOf, maxElectionMs } from '../system.ts';
 import type { OperationGenerator } from '../workload.ts';
+import type { WatchedCallbacks } from './callbacks.ts';
 import { ClientPrograms } from './client-programs.ts';
 import { FinalPhase } from './final-phase.ts';
 import { Load } from './load.ts';
@@ -106,7 +107,7 @@ export class RunDriver {
   #stage: RunStage = 'main';
   #reportedAt = -Infinity;
 
-  constructor(given: DriveRequest, binding: ClientBinding) {
+  constructor(given: DriveRequest & WatchedCallbacks, binding: ClientBinding) {
     const triggers = new Triggers(given.time);
     const suspects = new SuspectNodes(given.time);
     given.cluster.watchMessages?.((kind, from, to) => triggers.happened(kind, to, from));
@@ -196,7 +197,8 @@ export class RunDriver {
     const served = cluster.nodes.filter((node) => request.system.serves?.(node) ?? true);
     const hadFaults = (): boolean => this.#nemesis.hadFaults;
     const healedAt = (): number => Math.max(this.#restartedAt, this.#nemesis.healedAt.at(-1) ?? -Infinity);
-    const working = new WorkingOperations({ hadFaults, healedAt });
+    const working = new WorkingOperations({ hadFaults, healedAt }, workload.hasProperties);
+    given.watchCallbacks?.((attempt) => working.add(attempt));
     this.#load = new Load(
       {
         ...request,

@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import type { AttemptFailure } from '../client.ts';
 import { seeded } from '../random.ts';
-import { CONNECT, WorkingOperations, type Attempt, type Failure } from './working-operations.ts';
+import { CONNECT, WorkingOperations, type EndedAttempt } from './working-operations.ts';
 
 const HEALED_AT = 100;
 const INPUTS = [
@@ -15,12 +16,12 @@ const INPUTS = [
   [{ id: 2, delay: 5 }],
   7,
 ];
-const REFUSAL: Failure = { kind: 'refusal', message: 'no' };
+const REFUSAL: AttemptFailure = { kind: 'refusal', message: 'no' };
 
-type Fails = (attempt: Attempt) => boolean;
+type Fails = (attempt: EndedAttempt) => boolean;
 
 /** Returns the significant suspicions after 400 attempts, of which all but the first 100 come after a fault. */
-function problemsOf(attemptsAt: (write: Attempt) => readonly Attempt[]): string {
+function problemsOf(attemptsAt: (write: EndedAttempt) => readonly EndedAttempt[]): string {
   let at = 0;
   const working = new WorkingOperations({
     hadFaults: () => at >= HEALED_AT,
@@ -37,7 +38,7 @@ function problemsOf(attemptsAt: (write: Attempt) => readonly Attempt[]): string 
     .join('; ');
 }
 
-const refusedIf = (fails: Fails, attempt: Attempt, failure = REFUSAL): Attempt =>
+const refusedIf = (fails: Fails, attempt: EndedAttempt, failure = REFUSAL): EndedAttempt =>
   attempt.invokedAt >= HEALED_AT && fails(attempt) ? { ...attempt, failure } : attempt;
 
 test.for<[string, Fails]>([
@@ -69,7 +70,7 @@ test('there is no problem if the leader has changed', () => {
 });
 
 test('a key that is refused from its first write on is noticed', () => {
-  const isNew = ({ invokedAt }: Attempt): boolean => invokedAt >= HEALED_AT && invokedAt % 7 === 0;
+  const isNew = ({ invokedAt }: EndedAttempt): boolean => invokedAt >= HEALED_AT && invokedAt % 7 === 0;
   expect(
     problemsOf((write) => [isNew(write) ? { ...write, key: 'new', failure: REFUSAL } : write]),
   ).toContain('writes to new');

@@ -1,5 +1,6 @@
 /** Tracks what works during a run, in order to tell whether everything works again after the faults. */
 import type { Key } from 'knossos-js';
+import type { AttemptFailure } from '../client.ts';
 
 /** The name under which opening a client is tracked like an operation. */
 export const CONNECT = 'connect';
@@ -8,6 +9,13 @@ export const CONNECT = 'connect';
 const WINDOW = 50;
 /** Something has not recovered while its share of successes is this many times lower than usual. */
 const DECLINE = 4;
+/**
+ * An action has not recovered either while this share of its calls fails, if that is {@link DECLINE} times more than
+ * usual. This does not apply to a store, whose share of conflicts varies widely.
+ */
+const FAILING_SHARE = 0.2;
+/** A write counts as failed in these shares if it takes this long, and this many times as long as usual. */
+const TOO_SLOW = { ns: 1e9, factor: 20 };
 /** A share of successes is trusted only if it is based on this many of them, or if it predicts this many. */
 const LEAST_SUCCESSES = 10;
 /** An operation has stopped working if it has failed this many times in a row, over at least this time. */
@@ -21,32 +29,21 @@ const UNLIKELY = { failures: 10, chance: 1e-6 };
 /** At most this many kinds of request are tracked, because their paths may contain random words. */
 const MAX_KINDS = 200;
 
-/**
- * Says how an attempt has failed:
- * - An `error` should occur only because of a fault.
- * - A `refusal` may also come from a healthy system.
- * - A `conflict` is a refusal that the caller has put up with, as when it creates something that may exist already.
- * - An attempt is `fruitless` if it has succeeded without achieving anything, like a poll of an empty queue.
- */
-export interface Failure {
-  readonly kind: 'error' | 'refusal' | 'conflict' | 'fruitless';
-  readonly message: string;
-}
-
 /** An operation, one of its requests, or the opening of a client, that has ended. Times are in nanoseconds. */
-export interface Attempt {
+export interface EndedAttempt {
   /** The name of the operation, a description of the request, or {@link CONNECT}. */
   readonly name: string;
   readonly node: string;
   readonly invokedAt: number;
   readonly endedAt: number;
   /** The attempt has succeeded unless this is set. */
-  readonly failure?: Failure | undefined;
+  readonly failure?: AttemptFailure | undefined;
   readonly isRequest?: true;
   /** The client, if it has written or connected and is still in use. */
   readonly process?: number | undefined;
   /** The key that was written, if the workload goes on using it. */
   readonly key?: Key | undefined;
+  readonly isWrite?: boolean;
   /** The input of a write. */
   readonly value?: unknown;
 }
@@ -57,9 +54,8 @@ export interface Suspicion {
   readonly what: string;
   /** A clause that says how it worked before. It is absent if it has never worked. */
   readonly before?: string;
-  /** The message of the latest failure, and whether a healthy system may fail in that way. */
-  readonly error: string;
-  readonly isRefusal: boolean;
+  /** The latest failure. */
+  readonly failure: AttemptFailure;
   /** The time since which it has been failing, in nanoseconds. */
   readonly since: number;
   /** The time at which the latest failure ended, in nanoseconds. */
@@ -82,17 +78,18 @@ class Outcomes {
   failedAt = -Infinity;
   /** The number of failures since the latest success. */
   failures = 0;
-  failure: Failure | undefined;
+  failure: AttemptFailure | undefined;
   hasErred = false;
   /** The number of attempts since the faults were healed, or since the latest error if that came later. */
   withoutError = 0;
   /** Whether each of the latest attempts since the faults were healed was accepted, and how many of them were. */
   recent: boolean[] = [];
   accepted = 0;
+  recentFailure: EndedAttempt | undefined;
   /** The time since which the share of accepted attempts has been much lower than usual. */
   declinedSince: number | undefined;
 
-  add({ invokedAt, endedAt, failure }: Attempt, hadFaults: boolean): void {
+  add({ invokedAt, endedAt, failure }: EndedAttempt, hadFaults: boolean): void {
     this.endedAt = endedAt;
     if (failure === undefined) {
       this.lastSuccess = Math.max(this.lastSuccess, invokedAt);
@@ -107,14 +104,19 @@ class Outcomes {
     }
   }
 
-  /** Adds an attempt that was invoked after the faults were healed. `usual` is the usual share of accepted attempts. */
-  addRecent(attempt: Attempt, usual: number): void {
+  /**
+   * Adds an attempt that was invoked after the faults were healed.
+   *
+   * @param least the share of accepted attempts below which they have declined
+   */
+  addRecent(attempt: EndedAttempt, least: number): void {
     this.withoutError = attempt.failure?.kind === 'error' ? 0 : this.withoutError + 1;
     if (isAccepted(attempt)) this.accepted++;
     if (this.recent.push(isAccepted(attempt)) > WINDOW && this.recent.shift()) this.accepted--;
-    const expected = usual * this.recent.length;
+    if (!isAccepted(attempt)) this.recentFailure = attempt;
+    const required = least * this.recent.length;
     // A few failures prove nothing if they are the usual outcome anyway.
-    const hasDeclined = expected >= 1 && DECLINE * this.accepted < expected;
+    const hasDeclined = required >= 1 / DECLINE && this.accepted < required;
     this.declinedSince = hasDeclined ? (this.declinedSince ?? attempt.invokedAt) : undefined;
   }
 
@@ -125,7 +127,8 @@ class Outcomes {
   }
 }
 
-const isAccepted = ({ failure }: Attempt): boolean => failure === undefined || failure.kind === 'fruitless';
+const isAccepted = ({ failure }: EndedAttempt): boolean =>
+  failure === undefined || failure.kind === 'fruitless';
 
 /** Everything that is known about the attempts that have the same name. */
 class Kind {
@@ -137,6 +140,8 @@ class Kind {
   /** Both counts begin at 1, so that a few attempts do not make either outcome look impossible. */
   readonly #counts = { accepted: 1, others: 1 };
   #best = 0;
+  /** The number and the total duration of the first successes. */
+  readonly #first = { count: 0, ns: 0 };
 
   constructor(isRequest: boolean) {
     this.isRequest = isRequest;
@@ -148,7 +153,19 @@ class Kind {
     return Math.max(this.#best, accepted / (accepted + others));
   }
 
-  count(attempt: Attempt): void {
+  /** Returns a failure if a successful write has taken much longer than the first ones did. */
+  slownessOf({ invokedAt, endedAt, failure, isWrite }: EndedAttempt): AttemptFailure | undefined {
+    const [ns, usualNs] = [endedAt - invokedAt, this.#first.ns / this.#first.count];
+    if (failure || !isWrite || !(ns > Math.max(TOO_SLOW.ns, TOO_SLOW.factor * usualNs))) return undefined;
+    const [took, usual] = [ns, usualNs].map((one) => Math.ceil(one / 1e6));
+    return { kind: 'slowness', message: `the response took ${took} ms, instead of ${usual} ms as at first` };
+  }
+
+  count(attempt: EndedAttempt): void {
+    if (attempt.failure === undefined && this.#first.count < LEAST_SUCCESSES) {
+      this.#first.count++;
+      this.#first.ns += attempt.endedAt - attempt.invokedAt;
+    }
     this.#counts[isAccepted(attempt) ? 'accepted' : 'others']++;
     if (this.#counts.accepted > LEAST_SUCCESSES) this.#best = this.usual;
   }
@@ -166,7 +183,7 @@ interface Series {
   /** The probability that a healthy system fails so often in a row. */
   readonly chance: number;
   readonly since: number;
-  readonly last: Attempt;
+  readonly last: EndedAttempt;
 }
 
 /** Divides attempts into groups by one of their properties, and tracks the groups whose latest attempts have failed. */
@@ -182,7 +199,7 @@ class Groups<Group> {
   }
 
   /** @param chance the probability that the attempt fails in a healthy system, or 1 if its failure does not count */
-  add(group: Group | undefined, last: Attempt, chance: number): void {
+  add(group: Group | undefined, last: EndedAttempt, chance: number): void {
     if (group === undefined) return;
     if (isAccepted(last)) {
       this.#working?.add(group);
@@ -204,18 +221,13 @@ class Groups<Group> {
       .map(([group, series]) => ({
         what: `${series.failures} ${this.#nameOf(group)} failed in a row`,
         before: 'others succeeded',
-        ...describe(series.last.failure),
+        failure: series.last.failure as AttemptFailure,
         since: series.since,
         failedAt: series.last.endedAt,
         isSignificant: exceeds(series, UNLIKELY),
       }));
   }
 }
-
-const describe = (failure: Failure | undefined): Pick<Suspicion, 'error' | 'isRefusal'> => ({
-  error: failure?.message ?? '',
-  isRefusal: failure?.kind !== 'error',
-});
 
 const exceeds = ({ failures, chance }: Series, limit: Pick<Series, 'failures' | 'chance'>): boolean =>
   failures >= limit.failures && chance < limit.chance;
@@ -224,7 +236,7 @@ const exceeds = ({ failures, chance }: Series, limit: Pick<Series, 'failures' | 
  * Names the feature that a write needs, if its input is a list of steps, as in a transaction, or a list of records,
  * such as jobs.
  */
-function featureOf({ name, value }: Attempt): string | undefined {
+function featureOf({ name, value }: EndedAttempt): string | undefined {
   const [first] = Array.isArray(value) ? (value as unknown[]) : [];
   if (typeof first !== 'object' || first === null) return undefined;
   if (!Array.isArray(first)) return `calls of ${name} with ${Object.keys(first).join(' and ')}`;
@@ -241,7 +253,7 @@ function featureOf({ name, value }: Attempt): string | undefined {
  *
  * - An operation or a request works at fewer nodes than before the faults. Roles may move from one node to another, so
  *   these need not be the same nodes.
- * - Its share of successes has collapsed, as it does if a pool has lost most of its connections.
+ * - Its share of timely successes has collapsed, as it does if a pool has lost most of its connections.
  * - One key, client or feature keeps failing at nodes that serve the others.
  *
  * Adding an attempt takes constant time.
@@ -256,21 +268,31 @@ export class WorkingOperations {
   readonly #logins = new Groups<number>((process) => `attempts to open client ${process}`, 'always');
   readonly #groups = [this.#features, this.#keys, this.#writers, this.#logins];
   readonly #faults: { readonly hadFaults: () => boolean; readonly healedAt: () => number };
+  readonly #areActions: boolean;
   #healedAt = -Infinity;
   #withoutError = 0;
+  #longestPause = 0;
   /** True if a client could not be opened before the first fault, so that the system may simply limit their number. */
   #limitsClients = false;
 
-  /** @param faults tells whether there has been a fault, and when one was last healed */
-  constructor(faults: { readonly hadFaults: () => boolean; readonly healedAt: () => number }) {
+  /**
+   * @param faults tells whether there has been a fault, and when one was last healed
+   * @param areActions whether the writes are the actions or the driver commands of an application
+   */
+  constructor(
+    faults: { readonly hadFaults: () => boolean; readonly healedAt: () => number },
+    areActions = false,
+  ) {
+    this.#areActions = areActions;
     this.#faults = faults;
   }
 
-  add(given: Attempt): void {
+  add(given: EndedAttempt): void {
     const { name, node, invokedAt, endedAt, failure, isRequest = false, process } = given;
     const [hadFaults, healedAt] = [this.#faults.hadFaults(), this.#noticeHealing()];
     if (failure?.kind === 'error' && invokedAt >= this.lastError.invokedAt) {
       Object.assign(this.lastError, { invokedAt, endedAt, message: failure.message });
+      this.#longestPause = Math.max(this.#longestPause, this.#withoutError);
       this.#withoutError = 0;
     } else if (!isRequest && name !== CONNECT && invokedAt >= healedAt) this.#withoutError++;
     let kind = this.#kinds.get(name);
@@ -287,9 +309,19 @@ export class WorkingOperations {
     if (name === CONNECT) {
       if (failure && !hadFaults) this.#limitsClients = true;
       const counts = failure && isRecent && !this.#limitsClients && this.#servesOthers(node, invokedAt);
-      return this.#logins.add(process, attempt, counts ? 1 - usual : 1);
+      // Most attempts to connect are made during faults, so the usual share says nothing about a healthy system.
+      return this.#logins.add(process, attempt, counts ? 0.5 : 1);
     }
-    if (isRecent) for (const outcomes of [here, anywhere]) outcomes.addRecent(attempt, usual);
+    if (isRecent) {
+      const slowness = hadFaults ? kind.slownessOf(attempt) : undefined;
+      const isAction = this.#areActions && hadFaults && attempt.isWrite;
+      const least = Math.max(
+        usual / DECLINE,
+        isAction ? 1 - Math.max(FAILING_SHARE, DECLINE * (1 - usual)) : 0,
+      );
+      for (const outcomes of [here, anywhere])
+        outcomes.addRecent(slowness ? { ...attempt, failure: slowness } : attempt, least);
+    }
     // A node that accepts nothing may have lost its role.
     const chance = isRecent && here.accepted > 0 ? 1 - usual : 1;
     this.#keys.add(attempt.key, attempt, chance);
@@ -308,7 +340,7 @@ export class WorkingOperations {
   #noticeHealing(): number {
     const healedAt = this.#faults.healedAt();
     if (healedAt === this.#healedAt) return healedAt;
-    this.#withoutError = 0;
+    this.#withoutError = this.#longestPause = 0;
     this.forgetRecent();
     return (this.#healedAt = healedAt);
   }
@@ -335,6 +367,12 @@ export class WorkingOperations {
   get withoutError(): number {
     this.#noticeHealing();
     return this.#withoutError;
+  }
+
+  /** The highest value of {@link withoutError} that an error has ended since the faults were healed. */
+  get longestPause(): number {
+    this.#noticeHealing();
+    return this.#longestPause;
   }
 
   /** True if an operation that has worked has not ended once since the faults were healed. */
@@ -399,7 +437,7 @@ function tooFewNodes(name: string, { anywhere, byNode }: Kind, healedAt: number)
     ...(hasWorked && {
       before: `it had worked ${workedAt > 1 ? `at ${workedAt} nodes earlier` : 'earlier'}`,
     }),
-    ...describe(latest.failure),
+    failure: latest.failure as AttemptFailure,
     since: latest.lastSuccess,
     failedAt: latest.failedAt,
     isSignificant: outcomes.reduce((sum, { failures }) => sum + failures, 0) >= LEAST_FAILURES,
@@ -410,7 +448,7 @@ function tooFewNodes(name: string, { anywhere, byNode }: Kind, healedAt: number)
 /** Checks the recent share of successes of a kind of attempt, in the whole cluster and at each node that serves it. */
 function declines(name: string, { anywhere, byNode, usual }: Kind): Suspicion[] {
   return [[undefined, anywhere] as const, ...byNode].flatMap(([node, outcomes]) => {
-    const { declinedSince, accepted, recent, failure, failedAt } = outcomes;
+    const { declinedSince, accepted, recent, recentFailure } = outcomes;
     if (
       declinedSince === undefined ||
       (accepted === 0 && (node !== undefined || anywhere.lastSuccess === -Infinity))
@@ -419,10 +457,10 @@ function declines(name: string, { anywhere, byNode, usual }: Kind): Suspicion[] 
     return {
       what: `${name} still failed in ${recent.length - accepted} of its last ${recent.length} attempts${node === undefined ? '' : ` at ${node}`}`,
       before: `${Math.round(100 * usual)} % had succeeded earlier`,
-      ...describe(failure),
+      failure: recentFailure?.failure as AttemptFailure,
       since: declinedSince,
-      failedAt,
-      isSignificant: usual * recent.length >= LEAST_SUCCESSES,
+      failedAt: recentFailure?.endedAt as number,
+      isSignificant: usual * recent.length >= LEAST_SUCCESSES && recent.length - accepted >= LEAST_FAILURES,
       name,
     };
   });

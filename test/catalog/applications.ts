@@ -176,6 +176,14 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     says: /POST \/accounts\/… in “order” did not succeed .* returned 409/,
   },
   {
+    behavior: 'shard-stays-locked',
+    workload: 'refusals',
+    about: 'After a restart, the orders on half of the keys get 423 for good.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /order still failed in .* returned 423/,
+  },
+  {
     behavior: 'keys-stay-locked',
     about: 'An order that failed while the database was down gets 409 for good, although new orders work.',
     restarts: true,

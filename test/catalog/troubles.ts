@@ -160,6 +160,14 @@ export const TROUBLES: readonly Trouble[] = [
     /only 2 operations per second/,
     'After a restart, a rate limit refuses eleven of twelve requests, however slowly they come.',
   ),
+  doubts('crawls', RESTARTS, /the response took/, 'After a restart, every request takes 2 s for good.'),
+  passes('cold-cache', RESTARTS, 'Every request takes 2 s for the first 20 s after a restart.'),
+  doubts(
+    'abandons-jobs',
+    { ...JOBS, with: { ...JOBS.with, work: 200 } },
+    /no fault explains.*closed the connection/,
+    'From the time of the faults on, one of two workers abandons its longer jobs.',
+  ),
   doubts(
     'cancel-stays-dead',
     { ...JOBS, with: { ...JOBS.with, delay: 1000, work: 200 }, rate: 8 },

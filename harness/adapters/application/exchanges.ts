@@ -1,6 +1,5 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { subscribe } from 'node:diagnostics_channel';
-import { messageOf } from '../../drive/timeout.ts';
 import { ExpectedError } from '../../errors.ts';
 import { ROUTINE_STATUSES, soundsLikeDamage } from '../../support/error-kinds.ts';
 import type { SentRequest } from './types.ts';
@@ -140,7 +139,7 @@ export class Exchanges {
   /** Records that a request ended with an error that the function had to handle. */
   failed(request: Request, error: unknown): void {
     const status = error instanceof StatusError ? error.status : undefined;
-    this.ended.push({ ...request, status, message: messageOf(error) });
+    this.ended.push({ ...request, status, message: error instanceof Error ? error.message : String(error) });
     this.#markUnanswered(identityOf(request), request, error);
     this.mayHaveWritten ||= !isRead(request);
     this.#refusal = undefined;

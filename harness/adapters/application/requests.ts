@@ -2,9 +2,7 @@
  * Reports the single requests of an action or an invariant to the driver. Retries, fallbacks and ignored statuses would
  * otherwise hide an application that has not recovered.
  */
-import type { Call } from '../../client.ts';
-import type { CallDetails, ClientCall } from '../../drive/operation.ts';
-import type { Failure } from '../../drive/working-operations.ts';
+import type { AdapterCall, CallDetails, AttemptFailure } from '../../client.ts';
 import { isRead, type EndedRequest } from './exchanges.ts';
 import { isRoutine } from './outcomes.ts';
 
@@ -13,7 +11,7 @@ type Ending = 'succeeded' | 'declared' | 'failed';
 
 /** Reports the requests that the function `name` has made during a call. */
 export function reportRequests(
-  call: Call,
+  call: AdapterCall,
   { name, isInvariant }: { readonly name: string; readonly isInvariant: boolean },
   ended: readonly EndedRequest[],
   ending: Ending,
@@ -29,10 +27,14 @@ export function reportRequests(
     );
     return [{ name: `${method} ${pattern} in “${name}”`, node, failure: kind && { kind, message } }];
   });
-  (call as Partial<ClientCall>).noteDetails?.({ requests, isProperAnswer: ending === 'declared' });
+  call.noteDetails?.({ requests, isProperAnswer: ending === 'declared' });
 }
 
-function kindOf(request: EndedRequest, isInvariant: boolean, ending: Ending): Failure['kind'] | undefined {
+function kindOf(
+  request: EndedRequest,
+  isInvariant: boolean,
+  ending: Ending,
+): AttemptFailure['kind'] | undefined {
   const { status } = request;
   // A function that reconnects after a broken connection is working as intended.
   if (status === undefined) return 'refusal';

@@ -3,10 +3,9 @@
  * program loads the file that defines the system. As a result, the clients, `ready` and all other code that talks to
  * the nodes use the simulated network and clock, no matter which libraries they use.
  */
-import type { Call, ClientBinding, Session, StartedWorkload } from '../../client.ts';
+import type { Call, CallDetails, ClientBinding, Session, StartedWorkload } from '../../client.ts';
 import { formChooser } from '../../support/choose-form.ts';
 import { HttpRequests } from '../../drive/http-requests.ts';
-import type { CallDetails } from '../../drive/operation.ts';
 import { servicesOfNodes } from '../../support/node-services.ts';
 import { resolveOwnPackages } from '../../support/resolve-packages.ts';
 import type { Node } from '../../runtime.ts';

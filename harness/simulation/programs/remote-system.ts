@@ -3,13 +3,21 @@
  * to `clients.ts`, which runs on the clients' simulated machine.
  */
 import type { Key, Operations } from 'knossos-js';
-import type { Call, Client, Connection, RunningSystem, StartedWorkload } from '../../client.ts';
+import type {
+  AdapterCall,
+  Call,
+  CallDetails,
+  Client,
+  Connection,
+  RunningSystem,
+  StartedWorkload,
+} from '../../client.ts';
 import { EnvironmentError } from '../../errors.ts';
 import type { ClusterSpec, Member, Node } from '../../runtime.ts';
 import type { Settings, System, SystemContext } from '../../system.ts';
 import type { ProgramMachine } from './machine.ts';
 import { pack, packError, unpack, unpackError, type PackedError } from './values.ts';
-import { ClientCall, type CallDetails } from '../../drive/operation.ts';
+import { ClientCall } from '../../drive/operation.ts';
 import { ClientSession } from '../../drive/sessions.ts';
 
 /** The settings that the clients' program receives as its command-line argument. */
@@ -107,7 +115,7 @@ export class RemoteSystem {
   /** The nodes that each client was given when it was opened, keyed by client ID. */
   readonly #connections = new Map<number, readonly Node[]>();
   /** The operations that are in progress, keyed by call ID. */
-  readonly #operations = new Map<number, Call>();
+  readonly #operations = new Map<number, AdapterCall>();
   #lastId = 0;
 
   constructor(system: System) {
@@ -228,7 +236,7 @@ export class RemoteSystem {
         return call instanceof ClientCall ? call.noteForm(message[2]) : undefined;
       }
       case 'details':
-        return (this.#operations.get(id) as Partial<ClientCall> | undefined)?.noteDetails?.(message[2]);
+        return this.#operations.get(id)?.noteDetails?.(message[2]);
       case 'uses':
         // Read the node's `address` property, because the driver watches for that access to learn which nodes a client
         // uses.

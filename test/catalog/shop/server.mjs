@@ -94,6 +94,8 @@ function api() {
       return [500, 'the statement is gone'];
     if (behavior === 'leader-moves') await ask('count');
     if (behavior === 'leader-moves' && (name === 'api1') === isBack()) return [503, 'this is a standby'];
+    if (behavior === 'shard-stays-locked' && isBack() && key.slice(1) % 2 === 0)
+      return [423, 'the shard is locked'];
     if (behavior === 'no-route') return [404, 'no such route'];
     if (behavior === 'loses-sessions' && writes % 5 === 0) return [401, 'who are you?'];
     if (behavior === 'keys-in-memory')

@@ -158,6 +158,8 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       if (trouble === 'rate-limit' && !isWithinQuota()) throw new NotApplied('the rate limit is exceeded');
       if (trouble === 'stays-throttled' && wasRestarted && random.below(12) > 0)
         throw new NotApplied('the rate limit is exceeded');
+      if (wasRestarted && (trouble === 'crawls' || (trouble === 'cold-cache' && upMs() < 20_000)))
+        await host.clock.sleep(2000);
       if (trouble === 'cancel-stays-dead' && wasRestarted && f === 'cancel') return false;
       if (trouble === 'stops-confirming' && wasRestarted && id === 'n3' && f === 'finish') return undefined;
       if (trouble === 'never-writes' && f !== 'read') throw new NotApplied('the store is read-only');

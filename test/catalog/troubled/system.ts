@@ -33,11 +33,16 @@ const strict = (binding: ClientBinding, names: readonly string[]): ClientBinding
 /** Records the attempts of each client's worker under the name of the client's node. */
 const onNodes = (binding: ClientBinding): ClientBinding => ({
   ...binding,
-  open: ({ requestAs, ...connection }) =>
-    binding.open({
-      ...connection,
-      ...(requestAs && { requestAs: (_: string, url: string) => requestAs(connection.node.name, url) }),
-    }),
+  open({ requestAs, ...connection }) {
+    const { node, settings, time } = connection;
+    const run = (_: string, url: string): Promise<boolean> => {
+      const timeout = new AbortController();
+      if (settings.options['trouble'] === 'abandons-jobs' && node.name === 'n3' && time.now() > 3e9)
+        time.after(10, () => timeout.abort());
+      return (requestAs as NonNullable<typeof requestAs>)(node.name, url, timeout.signal);
+    };
+    return binding.open({ ...connection, ...(requestAs && { requestAs: run }) });
+  },
 });
 
 const store = kitSystem({
