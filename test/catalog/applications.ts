@@ -183,6 +183,19 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     verdict: 'undecided',
     says: /order still failed in .* returned 423/,
   },
+  ...['coupons', 'coupon-checks'].flatMap((workload, i) => {
+    const test = `${i === 0 ? 'An action' : 'An invariant'} redeems a coupon three times, and its last response is always 409`;
+    return [
+      { behavior: 'plain', workload, about: `${test}.`, verdict: 'pass' as const },
+      {
+        behavior: 'redeems-twice',
+        workload,
+        about: `${test}, but the second one is sometimes 201.`,
+        verdict: 'undecided' as const,
+        says: /it was redeemed 2 times/,
+      },
+    ];
+  }),
   {
     behavior: 'keys-stay-locked',
     about: 'An order that failed while the database was down gets 409 for good, although new orders work.',
@@ -568,7 +581,7 @@ done`,
     about:
       'One of two API servers always reports that there are no orders, and a final check asks for their number.',
     scripts: {
-      finally_counted: `count=$(curl -fsS --max-time 5 "http://$LABRYS_ADDRESS/count") || exit\n[ "$count" -gt 0 ]`,
+      eventually_counted: `count=$(curl -fsS --max-time 5 "http://$LABRYS_ADDRESS/count") || exit\n[ "$count" -gt 0 ]`,
     },
     verdict: 'undecided',
     says: /at api2/,

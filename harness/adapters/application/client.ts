@@ -11,7 +11,7 @@ import { prerequisitesOf, type NamedInvariant } from './definition.ts';
 import { Exchanges, StatusError } from './exchanges.ts';
 import { EVERY_REPLICA } from './generators.ts';
 import { evaluation, isNotApplied, isRoutine, Refused, resultOfAction } from './outcomes.ts';
-import { reportRequests } from './requests.ts';
+import { DismissedFailures, reportRequests } from './requests.ts';
 import { quote, Routes, servicesFor } from './services.ts';
 
 const SETUP_MS = 120_000;
@@ -70,6 +70,7 @@ export async function startApplication(
   const random = seeded(run.seed).fork('clients');
   await setUp(definition, run);
   const log = new CallLog();
+  const dismissed = new DismissedFailures();
   const successes = new Map<string, number>();
   const oldSessions = new Map<string, OldSession | undefined>();
   const replicasOf = new Map(Object.keys(definition.actions).map((name) => [name, new Replicas()]));
@@ -117,7 +118,11 @@ export async function startApplication(
         !replicas.refusesEverything(routes.chosen);
       const missing = prerequisites.find((name) => !Object.hasOwn(earlier, name));
       if (missing !== undefined) throw new NotApplied(`${missing} has not succeeded on this key`);
-      const result = await resultOfAction(() => definition.actions[action]?.(context), exchanges, isNormal);
+      const result = await dismissed.check(
+        action,
+        exchanges,
+        resultOfAction(() => definition.actions[action]?.(context), exchanges, isNormal),
+      );
       reportRequests(call, about, exchanges.ended, 'succeeded');
       end('ok', result);
       if (probe) return { result };
@@ -137,18 +142,11 @@ export async function startApplication(
         if (error instanceof Refused) replicas.count(routes.chosen, 'refused');
         throw error;
       }
-      // Only the call of a user who never left can violate anything, because a key or a session may expire.
-      if (isViolation(error) && exchanges.statuses.values().every((status) => status < 400))
-        throw probe.oldKey === undefined && !old ? error : new Inexcusable((error as Error).message);
-      const isBroken =
-        probe.oldKey === undefined
-          ? old !== undefined && isLockedOut(exchanges)
-          : // The duplicate of a successful call only shows whether the application accepts duplicates.
-            Object.hasOwn(earlier, action)
-            ? exchanges.failure !== undefined
-            : isStuck(error, exchanges, probe, hasRivals(action, key));
-      if (!isDeclared && (isBroken || soundsLikeDamage(String(error)))) throw error;
-      return { refused: String(error) };
+      const isDuplicate = Object.hasOwn(earlier, action);
+      if (isDeclared || !isStuck(error, exchanges, probe, { isDuplicate, hasRivals: hasRivals(action, key) }))
+        return { refused: String(error) };
+      // A key or a session may expire, so a failed assertion is no proof.
+      throw isViolation(error) ? new Inexcusable((error as Error).message) : error;
     }
   };
   const evaluate = async (invariant: NamedInvariant, place: Place, call: Call): Promise<Evaluation> => {
@@ -159,7 +157,7 @@ export async function startApplication(
     const evaluateWith = async (routes: Routes): Promise<Evaluation> => {
       const exchanges = new Exchanges();
       all.push(exchanges);
-      return await evaluation(invariant, exchanges, {
+      const outcome = evaluation(invariant, exchanges, {
         ...servicesFor(services, { random: stream.fork('values'), signal }, routes, exchanges),
         get node() {
           return routes.choose(place.all, place.own);
@@ -177,6 +175,7 @@ export async function startApplication(
           return String(key);
         },
       });
+      return await dismissed.check(invariant.name, exchanges, outcome);
     };
     let ending: 'succeeded' | 'failed' = 'failed';
     try {
@@ -245,27 +244,33 @@ async function atEveryReplica(
   return true;
 }
 
-/** Returns whether a failed call shows that its session cannot be used. Its other errors may have any cause. */
-const isLockedOut = ({ failure, refusal }: Exchanges): boolean =>
-  (failure instanceof StatusError && failure.status >= 500) || [401, 403, 423].includes(refusal?.status ?? 0);
-
+/** The statuses with which an application locks a user out. */
+const LOCKED_OUT: readonly unknown[] = [401, 403, 423];
 /** The statuses with which an application says that another request for the same key is in progress. */
 const IN_PROGRESS: readonly unknown[] = [409, 423, 425];
 /** The statuses with which an application says that it is too late for a request. */
 const TOO_LATE: readonly unknown[] = [409, 410, 412];
 
 /**
- * Returns whether an action's error shows that an old key cannot be used at present. A correct application may have let
- * the key expire, and it may answer a retry with the error that the first call got. It may also refuse the action
- * because of another action on the same key.
+ * Returns whether the error of a probe shows that an old key or session cannot be used at present. A correct application
+ * may have let the key expire, and it may answer a retry with the error that the first call got. It may also refuse the
+ * action because of a rival action on the same key. The duplicate of a successful call only shows whether the
+ * application accepts duplicates, so it may be refused too.
  */
 function isStuck(
   error: unknown,
-  { failure, refusal, lastStatus }: Exchanges,
-  { isRetry }: Probe,
-  hasRivals: boolean,
+  { failure, refusal, lastStatus, statuses }: Exchanges,
+  { oldKey, isRetry }: Probe,
+  { isDuplicate, hasRivals }: { readonly isDuplicate: boolean; readonly hasRivals: boolean },
 ): boolean {
+  if (soundsLikeDamage(String(error))) return true;
   if (isNotApplied(error) && !(error instanceof Refused)) return false;
+  const wereAccepted = failure === undefined && statuses.values().every((status) => status < 400);
+  // Without any response, the error comes from the action's own driver, whose connection may simply be old.
+  if (wereAccepted) return statuses.size > 0 || (oldKey !== undefined && !isRetry);
+  if (oldKey === undefined)
+    return (failure instanceof StatusError && failure.status >= 500) || LOCKED_OUT.includes(refusal?.status);
+  if (isDuplicate) return failure !== undefined;
   if (isRetry) return IN_PROGRESS.includes(lastStatus);
   return failure !== undefined || (refusal !== undefined && !hasRivals && !TOO_LATE.includes(refusal.status));
 }

@@ -79,6 +79,10 @@ export class Exchanges {
   hasRetried = false;
   /** True if the function has repeated a read that was answered, as it does when it waits for something. */
   hasPolled = false;
+  /** True if the function has returned, and has not found that its invariant is violated. */
+  hasReturned = false;
+  /** What the function has complained about, if that was put down to the last response being a conflict. */
+  dismissed: string | undefined;
   /** True if the body of a response may have been cut off without an error. */
   mayBeCutOff = false;
   /** The error of each request that has failed or was told to try again later, and has not been answered since. */

@@ -95,6 +95,7 @@ export async function resultOfAction(
   let result: unknown;
   try {
     result = await exchanges.during(action);
+    exchanges.hasReturned = true;
   } catch (thrown) {
     const error = unwrapped(thrown);
     if (isNotApplied(error) || isViolation(error)) throw error;
@@ -105,6 +106,8 @@ export async function resultOfAction(
     // The action lacked some data, or its request conflicted with another one, so its own error proves nothing.
     if (failure !== undefined && (isFailedAssertion(error) || isMistake(error)))
       throw failure instanceof StatusError ? refused(failure) : (failure as Error);
+    if (failure === undefined && isRoutine(lastStatus ?? 0))
+      exchanges.dismissed = isFailedAssertion(error) ? describeAssertion(error) : quote(String(error));
     if (isFailedAssertion(error)) {
       const seen = [`an assertion failed: ${describeAssertion(error)}`, ...lastAnswers].join('; ');
       if (lastStatus !== undefined && isRoutine(lastStatus))
@@ -177,10 +180,13 @@ export async function evaluation(
   if (damage !== undefined) throw damage;
   if (failure instanceof StatusError && isRoutine(failure.status)) throw new NotApplied(failure.message);
   if (failure !== undefined) throw failure as Error;
+  exchanges.hasReturned = problem === '';
   if (problem === '') return true;
   // Locks and conflicts are temporary, so they are inconclusive even for a search that is sent as a `POST`.
-  if (exchanges.lastStatus === 423 || (exchanges.lastStatus === 409 && !isAboutData))
+  if (exchanges.lastStatus === 423 || (exchanges.lastStatus === 409 && !isAboutData)) {
+    exchanges.dismissed = problem;
     throw new NotApplied(exchanges.lastAnswers.at(-1) as string);
+  }
   const violated = [problem, ...exchanges.lastAnswers].join('; ');
   if (exchanges.hasRetried) throw afterRetry(violated);
   return { violated };

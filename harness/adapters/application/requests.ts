@@ -3,7 +3,9 @@
  * otherwise hide an application that has not recovered.
  */
 import type { AdapterCall, CallDetails, AttemptFailure } from '../../client.ts';
-import { isRead, type EndedRequest } from './exchanges.ts';
+import { Inexcusable } from '../../errors.ts';
+import { kindOfError } from '../../support/error-kinds.ts';
+import { isRead, type EndedRequest, type Exchanges } from './exchanges.ts';
 import { isRoutine } from './outcomes.ts';
 
 /** How a function has ended. It is `declared` if it has thrown `NotApplied` itself, as when a shop has sold out. */
@@ -17,17 +19,18 @@ export function reportRequests(
   ending: Ending,
 ): void {
   const requests = ended.flatMap((request): CallDetails['requests'] => {
-    const { method, target, node, message } = request;
+    const { node, message } = request;
     if (node === undefined) return [];
     const kind = kindOf(request, isInvariant, ending);
-    // Leave out the service, the query and every part of the path that may be a key or an id.
-    const path = new URL(target.replace(/^(\w+:\/\/)?[^/]*/, 'http://service')).pathname;
-    const pattern = path.replaceAll(/[^/]+/g, (part) =>
-      /\d/.test(part) && !/^v\d+$/.test(part) ? '…' : part,
-    );
-    return [{ name: `${method} ${pattern} in “${name}”`, node, failure: kind && { kind, message } }];
+    return [{ name: `${patternOf(request)} in “${name}”`, node, failure: kind && { kind, message } }];
   });
   call.noteDetails?.({ requests, isProperAnswer: ending === 'declared' });
+}
+
+/** Describes a request without its service, its query and the parts of its path that may be keys or ids. */
+function patternOf({ method, target }: EndedRequest): string {
+  const path = target.replace(/^(\w+:\/\/)?[^/]*/, '').replace(/\?.*/s, '');
+  return `${method} ${path.replaceAll(/[^/]+/g, (part) => (/\d/.test(part) && !/^v\d+$/.test(part) ? '…' : part))}`;
 }
 
 function kindOf(
@@ -44,4 +47,29 @@ function kindOf(
   if (isInvariant && (status === 404 || status === 410)) return undefined;
   const isConflict = isRoutine(status) && status !== 429 && !isRead(request);
   return isConflict && ending === 'succeeded' ? 'conflict' : 'refusal';
+}
+
+/**
+ * A function that fails right after a conflict has probably stumbled over it, which proves nothing. This class withdraws
+ * that excuse if the same function has got the same response in another call without failing.
+ */
+export class DismissedFailures {
+  readonly #seen = new Map<string, { isTolerated?: true; failure?: string | undefined }>();
+
+  /** Resolves like `outcome`, which is that of a call of the function `name`, unless an excuse has to be withdrawn. */
+  check<T>(name: string, exchanges: Exchanges, outcome: Promise<T>): Promise<T> {
+    return outcome.finally(() => {
+      const last = exchanges.ended.at(-1);
+      if (!last?.status || !isRoutine(last.status) || exchanges.failure !== undefined) return;
+      // The body may tell a conflict that the function expects from one that it does not.
+      const id = `${name} ${last.status} ${kindOfError(last.message)}`;
+      const seen = this.#seen.get(id) ?? {};
+      this.#seen.set(id, seen);
+      if (exchanges.hasReturned) seen.isTolerated = true;
+      const failure = (seen.failure ??= exchanges.dismissed);
+      if (!seen.isTolerated || failure === undefined) return;
+      seen.failure = undefined;
+      throw new Inexcusable(`${failure}, after a status ${last.status} that it normally accepts`);
+    });
+  }
 }

@@ -105,7 +105,7 @@ export interface FinalCheck {
 
 /**
  * Returns the generator for the final phase, which runs each of the template's checks at each of the `nodes`, one at a
- * time. An `eventually_` command runs only once, because it may change data. A check is repeated for a while if
+ * time. A check is repeated for a while if
  * `mayPassLater` returns true after it has ended.
  */
 export function finalCommands(
@@ -114,7 +114,7 @@ export function finalCommands(
   mayPassLater: (check: string) => boolean,
 ): OperationGenerator<Operations> {
   const left = checks.flatMap((f): readonly { f: string; via?: string }[] =>
-    nodes.length < 2 || roleOf(f) === 'eventually' ? [{ f }] : nodes.map((via) => ({ f, via })),
+    nodes.length < 2 ? [{ f }] : nodes.map((via) => ({ f, via })),
   );
   let [now, dueAt] = [0, 0];
   /** The time at which the current check first ran. */

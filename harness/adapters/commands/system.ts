@@ -130,7 +130,7 @@ class Executions implements AsyncDisposable {
   /** How the latest execution of each command ended. */
   readonly #latest = new Map<string, { readonly kind: Meaning['kind']; readonly ending: Ending }>();
   /**
-   * The `finally_` commands that have succeeded, or have stopped because they could not reach a service. They may have
+   * The final checks that have succeeded, and the `finally_` commands that could not reach a service. They may have
    * changed the data, and may not expect to run again.
    */
   readonly #haveRun = new Set<string>();
@@ -177,7 +177,12 @@ class Executions implements AsyncDisposable {
     );
     this.#latest.set(name, { kind, ending });
     if (kind === 'unreachable') this.#haveReportedOutage.add(name);
-    if ((kind === 'ok' || kind === 'unreachable') && roleOf(name) === 'finally') this.#haveRun.add(name);
+    if (
+      roleOf(name) === 'finally'
+        ? kind === 'ok' || kind === 'unreachable'
+        : roleOf(name) === 'eventually' && kind === 'ok'
+    )
+      this.#haveRun.add(name);
     if (kind === 'ok' && !isDriver(name)) return true;
     if (kind === 'ok') {
       for (const line of lastLines)

@@ -48,6 +48,7 @@ function api() {
   const seen = new Set();
   const inProgress = new Set();
   const ordersIn = [];
+  const redeemed = new Map();
   const lockedUntil = new Map();
   let [requests, writes, lastWrite] = [0, 0, Infinity];
   /** Whether the latest request to the database failed, and the time at which the database was last seen to be back. */
@@ -153,6 +154,12 @@ function api() {
       return [423, 'the session is locked'];
     if (method === 'POST' && token?.endsWith('old') && behavior === 'old-logins-crash' && isBack())
       return [500, 'the session cannot be loaded'];
+    // A coupon is redeemed three times, of which only the first may succeed.
+    if (resource === 'coupons') {
+      redeemed.set(key, (redeemed.get(key) ?? 0) + 1);
+      const limit = behavior === 'redeems-twice' && redeemed.size % 5 === 1 ? 2 : 1;
+      return redeemed.get(key) <= limit ? [201, 'redeemed'] : [409, 'it has been redeemed'];
+    }
     if (resource === 'accounts')
       return (behavior === 'accounts-exist' ? ++requests > 3 : isBack()) ? [409, 'not now'] : [201, key];
     // The first call with a key places an order, and the second one pays for it.

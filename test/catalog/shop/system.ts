@@ -23,6 +23,13 @@ async function loggedIn(method: string, { key, node, fetch, session }: ActionCon
   return await fetch(`http://${node}/orders/${key}`, { method, headers: { token: session['token'] } });
 }
 
+async function redeem({ key, node, fetch }: Pick<ActionContext, 'key' | 'node' | 'fetch'>): Promise<void> {
+  let accepted = 0;
+  for (let i = 0; i < 3; i++)
+    if ((await fetch(`http://${node}/coupons/${key}`, { method: 'POST' })).ok) accepted++;
+  assert.ok(accepted === 1, `it was redeemed ${accepted} times`);
+}
+
 const charged: Application['invariants'] = {
   'no order is charged twice': {
     forEachKey: true,
@@ -257,6 +264,16 @@ export default defineSystem({
       name: 'accounts',
       actions: { order: async (context) => (await send('POST', 'accounts')(context), await order(context)) },
       invariants: charged,
+    }),
+    application({ name: 'coupons', actions: { redeem }, invariants: charged }),
+    application({
+      name: 'coupon-checks',
+      actions: { order },
+      invariants: {
+        'a coupon is redeemed once': {
+          always: ({ node, fetch, random }) => redeem({ node, fetch, key: `c${random.below(1e9)}` }),
+        },
+      },
     }),
     application({
       name: 'typo',
