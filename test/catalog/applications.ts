@@ -197,6 +197,42 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     ];
   }),
   {
+    behavior: 'conflicts',
+    workload: 'hasty',
+    about:
+      'Every fifth order gets 409. The action ignores that and expects the order, which must not accuse the shop.',
+    verdict: 'undecided',
+    says: /it ignored the status when .* returned 409/,
+  },
+  {
+    behavior: 'conflicts',
+    workload: 'careful',
+    about: 'The same happens, and the action expects the order only if it was accepted.',
+    verdict: 'pass',
+  },
+  {
+    behavior: 'stores-refused',
+    workload: 'careful',
+    about: 'The same happens, but the refused orders are stored.',
+    verdict: 'violation',
+    says: /returned 409/,
+  },
+  {
+    behavior: 'plain',
+    workload: 'queries',
+    about: 'While the database is down, queries get 200 with a list of errors, as in GraphQL.',
+    restarts: true,
+    verdict: 'pass',
+  },
+  {
+    behavior: 'denies-orders',
+    workload: 'queries',
+    about: 'Just after a restart, that list says that a confirmed order was not found.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /Order not found/,
+  },
+  {
     behavior: 'keys-stay-locked',
     about: 'An order that failed while the database was down gets 409 for good, although new orders work.',
     restarts: true,

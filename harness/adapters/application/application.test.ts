@@ -59,6 +59,9 @@ test.for<[string[], () => unknown, string]>([
   [['POST a 0', 'POST a 201'], fails, 'Inexcusable'],
   [['POST a 429', 'POST a 201'], fails, 'Inexcusable'],
   [['POST a 201', 'GET a 404'], fails, 'Violation'],
+  [['POST a 409', 'GET a 404'], fails, 'Inexcusable'],
+  [['POST a 412', 'POST b 201', 'GET a 404'], fails, 'Inexcusable'],
+  [['POST a 201', 'POST a 409', 'GET a 200'], fails, 'Violation'],
   [['POST a 201', 'GET a 0'], fails, 'Error'],
   [['POST a 429'], fails, 'NotApplied'],
   [['POST a 201', 'POST a 409'], fails, 'Inexcusable'],
@@ -117,6 +120,13 @@ test('no fault excuses an invariant that throws its own error about the data tha
   await expect(evaluate(throwing(failed), 'GET a 200')).rejects.toHaveProperty('name', 'Inexcusable');
   // The body of a successful response may report an outage, as in GraphQL.
   await expect(evaluate(throwing(), 'POST a 200 {"errors":[]}')).rejects.toHaveProperty('name', 'Error');
+  const missing = 'POST a 200 {"errors":[{"code":"NOT_FOUND"}]}';
+  await expect(evaluate(throwing(), missing)).rejects.toHaveProperty('name', 'Inexcusable');
+  for (const outage of ['getaddrinfo ENOTFOUND db', 'host not found', 'no such host'])
+    await expect(evaluate(throwing(), `POST a 200 {"errors":["${outage}"]}`)).rejects.toHaveProperty(
+      'name',
+      'Error',
+    );
   await expect(evaluate(throwing(), 'GET a 200 {"total":84}')).rejects.toHaveProperty('name', 'Inexcusable');
   await expect(evaluate(throwing(), 'GET a 0', 'GET b 404')).rejects.toThrow('refused');
 });

@@ -79,6 +79,8 @@ export class Exchanges {
   hasRetried = false;
   /** True if the function has repeated a read that was answered, as it does when it waits for something. */
   hasPolled = false;
+  /** The descriptions of the responses whose status the function has looked at. */
+  readonly inspected = new Set<string>();
   /** True if the function has returned, and has not found that its invariant is violated. */
   hasReturned = false;
   /** What the function has complained about, if that was put down to the last response being a conflict. */
@@ -109,6 +111,24 @@ export class Exchanges {
    */
   get refusal(): StatusError | undefined {
     return this.#hasWritten || this.#accepted.size === 0 ? this.#refusal : undefined;
+  }
+
+  /**
+   * A write before the last request that met a conflict, although the function never looked at its status, and no other write to the same place
+   * was accepted. The function may have assumed that the write took effect.
+   */
+  get overlookedConflict(): EndedRequest | undefined {
+    const placeOf = ({ method, target }: Request): string => `${method} ${target}`;
+    const accepted = new Set(this.ended.filter(({ status = 500 }) => !isRefusal(status)).map(placeOf));
+    return this.ended
+      .slice(0, -1)
+      .find(
+        (one) =>
+          !isRead(one) &&
+          ROUTINE_STATUSES.includes(one.status ?? 0) &&
+          !accepted.has(placeOf(one)) &&
+          !this.inspected.has(one.message),
+      );
   }
 
   /** Records a response. `answer` describes the request and the response for error messages. */

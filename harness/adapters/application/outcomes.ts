@@ -22,15 +22,22 @@ export const isRoutine = (status: number): boolean => ROUTINE_STATUSES.includes(
 const isGarbage = (error: unknown, { lastStatus, mayBeCutOff, failure }: Exchanges): boolean =>
   error instanceof SyntaxError && lastStatus !== undefined && !mayBeCutOff && failure === undefined;
 
+/** Matches the words with which a successful response, as in GraphQL, says what a 404 says elsewhere. */
+const MISSING =
+  /(?<!\b(host|server|leader|primary)[ _])\bnot[ _]found\b|\bno such (?!host)|\bdoes(n't| not) exist/i;
+
 /**
  * Returns whether a function whose requests were all answered has thrown an error of its own about missing or wrong
  * data. Only an assertion is a violation, but no fault excuses such an error.
  */
-const hasSeenWrongData = (error: unknown, { lastStatus, failure }: Exchanges): error is Error =>
+const hasSeenWrongData = (error: unknown, { lastStatus, lastAnswers, failure }: Exchanges): error is Error =>
   error instanceof Error &&
   failure === undefined &&
   lastStatus !== undefined &&
-  (lastStatus === 404 || lastStatus === 410 || isFailedAssertion(error.cause)) &&
+  (lastStatus === 404 ||
+    lastStatus === 410 ||
+    isFailedAssertion(error.cause) ||
+    (lastStatus === 200 && [error.message, lastAnswers.at(-1) ?? ''].some((text) => MISSING.test(text)))) &&
   !isNotApplied(error) &&
   !isMistake(error);
 
@@ -72,10 +79,17 @@ const unparsable = (cause: unknown, { lastAnswers }: Exchanges): Error =>
   new Inexcusable(`it could not parse the response when ${lastAnswers.at(-1)}`, { cause });
 
 /**
- * Returns the error for a check that failed after it had repeated a request. The check may have relied on the failed
- * attempt, so this is no violation. But it has received all of its data, so no fault excuses it either.
+ * Returns an error if a failed check may have relied on a request that was not carried out, because it has repeated the
+ * request or has overlooked a conflict. That is no violation. But the check has received all of its data, so no fault
+ * excuses it either.
  */
-const afterRetry = (seen: string): Error => new Inexcusable(`after a repeated request, ${seen}`);
+function doubtAbout(seen: string, { hasRetried, overlookedConflict }: Exchanges): Error | undefined {
+  if (hasRetried) return new Inexcusable(`after a repeated request, ${seen}`);
+  return (
+    overlookedConflict &&
+    new Inexcusable(`it ignored the status when ${overlookedConflict.message}, and then ${seen}`)
+  );
+}
 
 /**
  * Calls an action, and resolves with its result in a form that the history can store. Rejects unless the system has
@@ -114,7 +128,7 @@ export async function resultOfAction(
         throw comparesData(error, lastStatus)
           ? new Inexcusable(`after a refusal, ${seen}`)
           : refused(new StatusError(lastAnswers.at(-1) as string, lastStatus));
-      throw exchanges.hasRetried ? afterRetry(seen) : new Violation(seen);
+      throw doubtAbout(seen, exchanges) ?? new Violation(seen);
     }
     // An action that ignores the status is likely to stumble over the body of a refusal.
     if (refusal !== undefined) throw refused(refusal);
@@ -188,7 +202,8 @@ export async function evaluation(
     throw new NotApplied(exchanges.lastAnswers.at(-1) as string);
   }
   const violated = [problem, ...exchanges.lastAnswers].join('; ');
-  if (exchanges.hasRetried) throw afterRetry(violated);
+  const doubt = doubtAbout(violated, exchanges);
+  if (doubt) throw doubt;
   return { violated };
 }
 

@@ -29,10 +29,16 @@ const MAX_REDIRECTS = 20;
 
 type Origin = Pick<Response, 'url' | 'redirected'>;
 
-/** Adds the members that the constructor of `Response` cannot set. */
-function withOrigin(response: Response, origin: Origin): Response {
-  const clone = (): Response => withOrigin(Response.prototype.clone.call(response), origin);
+/**
+ * Adds the members that the constructor of `Response` cannot set. `onInspected` is called when the response's status is
+ * read.
+ */
+function withOrigin(response: Response, origin: Origin, onInspected: () => void): Response {
+  const { status, ok } = response;
+  const clone = (): Response => withOrigin(Response.prototype.clone.call(response), origin, onInspected);
   return Object.defineProperties(response, {
+    status: { get: () => (onInspected(), status) },
+    ok: { get: () => (onInspected(), ok) },
     url: { value: origin.url },
     redirected: { value: origin.redirected },
     clone: { value: clone },
@@ -168,6 +174,7 @@ export function servicesFor(
     return withOrigin(
       new Response(WITHOUT_BODY.has(status) ? null : body, { status, statusText, headers }),
       origin,
+      () => exchanges.inspected.add(answer),
     );
   };
   const sendRequest = async (request: Request): Promise<Response> => {

@@ -97,6 +97,9 @@ function api() {
     if (behavior === 'leader-moves' && (name === 'api1') === isBack()) return [503, 'this is a standby'];
     if (behavior === 'shard-stays-locked' && isBack() && key.slice(1) % 2 === 0)
       return [423, 'the shard is locked'];
+    if (behavior === 'conflicts' && writes % 5 === 0) return [409, 'a conflict'];
+    if (behavior === 'stores-refused' && writes % 5 === 0)
+      return (await ask('insert', key), [409, 'a conflict']);
     if (behavior === 'no-route') return [404, 'no such route'];
     if (behavior === 'loses-sessions' && writes % 5 === 0) return [401, 'who are you?'];
     if (behavior === 'keys-in-memory')
@@ -154,6 +157,11 @@ function api() {
       return [423, 'the session is locked'];
     if (method === 'POST' && token?.endsWith('old') && behavior === 'old-logins-crash' && isBack())
       return [500, 'the session cannot be loaded'];
+    if (resource === 'queries') {
+      const [status] = await ask('get', key).catch(() => []);
+      if (status === 200 && !(behavior === 'denies-orders' && isBack(1000))) return [200, { data: key }];
+      return [200, { errors: [{ message: status ? 'Order not found' : 'Unexpected error' }] }];
+    }
     // A coupon is redeemed three times, of which only the first may succeed.
     if (resource === 'coupons') {
       redeemed.set(key, (redeemed.get(key) ?? 0) + 1);

@@ -265,6 +265,34 @@ export default defineSystem({
       actions: { order: async (context) => (await send('POST', 'accounts')(context), await order(context)) },
       invariants: charged,
     }),
+    application({
+      name: 'hasty',
+      actions: { order: async (context) => (await order(context), assert.ok((await find(context)).ok)) },
+      invariants: charged,
+    }),
+    application({
+      name: 'careful',
+      actions: {
+        order: async (context) => assert.equal((await order(context)).ok, (await find(context)).ok),
+      },
+      invariants: charged,
+    }),
+    application({
+      name: 'queries',
+      actions: { order },
+      invariants: {
+        'a confirmed order can be found': {
+          forEachKey: true,
+          async always(context) {
+            if (!context.acknowledged) return;
+            const { errors } = (await (await send('POST', 'queries')(context)).json()) as {
+              errors?: Error[];
+            };
+            if (errors) throw new Error(errors[0]?.message);
+          },
+        },
+      },
+    }),
     application({ name: 'coupons', actions: { redeem }, invariants: charged }),
     application({
       name: 'coupon-checks',

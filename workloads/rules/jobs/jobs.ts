@@ -186,7 +186,7 @@ class JobCheck {
       reason: doubt
         ? `${doubt.explanation} No fault explains this${others > 0 ? `, or what happened to ${count(others, 'other job')}` : ''}, but it could also happen if a worker stalled ` +
           `for the whole lease of ${duration(this.#promises.lease * NS_PER_MS)}. Repeat the test ` +
-          'with a lower rate, or state the queue’s real lease with --with lease=MS'
+          'with a lower rate, or state the queue’s real lease with --with lease=MS. If the queue may repeat jobs at any time, add --with repeats=any'
         : (idle ?? reason),
       // A wrong clock explains why jobs have not run.
       isSuspicious: !(this.#isPostponed && doubt === undefined && idle === undefined),
