@@ -332,13 +332,15 @@ class Producer implements OperationGenerator<JobsOps> {
   answer(key: Key, random: Random): CallbackAnswer | undefined {
     const job = this.#jobs.get(key);
     if (job === undefined) return undefined;
-    const { fail, work, order } = this.#options;
+    const { fail, work, order, repeats } = this.#options;
     const mayFail = job.attempts++ === 0 && !job.isProbe && (job.group === undefined || order === 'strict');
     const fails = mayFail && random.fraction() < fail;
     const isLong = job.group === undefined && random.fraction() < LONG_ATTEMPTS;
     const longestMs = isLong ? work : Math.min(work, SHORT_ATTEMPT_MS);
     const ms = key === this.longProbe ? work : job.isProbe ? 0 : random.fraction() * longestMs;
-    return { input: job.attempts, ms, output: fails ? 'failed' : 'done', fails };
+    const isRepeated = job.isDone && job.key === undefined && repeats !== 'any';
+    const error = isRepeated ? 'a finished job ran again' : undefined;
+    return { input: job.attempts, ms, output: fails ? 'failed' : 'done', fails, error };
   }
 
   observe({ f, type, key, value, node }: Observation<JobsOps>): void {

@@ -133,7 +133,7 @@ class CallbackRecorder {
       // ended.
       ignoringFullDisk(() => recorder.end(process, 'ok', f, key, answer.output));
       source?.observe?.({ process, type: 'ok', f, key, value: answer.output });
-      report();
+      report(answer.error === undefined ? undefined : { kind: 'error', message: answer.error });
       idle.push(process);
       respond(answer.fails ? 500 : 200);
     };

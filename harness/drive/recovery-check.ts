@@ -35,8 +35,11 @@ const leastFailedWrites = 10;
  * Rare errors must also have paused so many times as long as ever before.
  */
 const withoutErrors = { operations: 50, ns: 1e9, pauses: 5 };
-/** If there are no errors after the faults, a slow load does not have to wait for more operations after this time. */
-const calmNs = 3e9;
+/**
+ * Even without errors, a store must answer so many operations after the faults, unless that takes longer than the given
+ * time. A test with {@link Plan.outages} is thorough, so it also looks for rare errors.
+ */
+const calm = { usual: { operations: 50, ns: 3e9 }, thorough: { operations: 300, ns: 10e9 } };
 /**
  * Each action of an application, and each of its requests, must be answered this many times at each node. A single
  * success would not reveal a connection pool in which only some of the connections are broken.
@@ -51,6 +54,8 @@ const gentle = { perSecond: 2, seconds: 15, rounds: 5 };
 const slowCallSeconds = 60;
 /** Errors that do not stop are recorded for this long after the time in which a fault explains them. */
 const pastAftermathNs = 3e9;
+/** If errors are rare, the load goes on for up to this long after that time, to see whether another one occurs. */
+const rareErrorNs = 15e9;
 
 export interface RecoveryCheckRequest extends DriveRequest {
   readonly nemesis: Nemesis;
@@ -92,6 +97,8 @@ export class RecoveryCheck {
    * the time at which such a write was last invoked.
    */
   readonly #withoutNode = new Map<string, Map<string, number>>();
+  /** True if the run has only selected operations, to which as few as possible should be added. */
+  #isShrunk = false;
   /** True if the workload has no more operations. */
   #exhausted = false;
   /** True if a client program failed or hung during a period in which no write succeeded. */
@@ -160,6 +167,7 @@ export class RecoveryCheck {
     const { plan, workload, system, working, time, signal } = this.#request;
     if (signal.aborted || (this.#writes === 0 && !this.#hasTriedWrites)) return;
     this.#began = time.now();
+    this.#isShrunk = phase.operations !== undefined;
     const hasFaults = plan.faults.length > 0;
     const isStore = !workload.hasProperties;
     // The verdict already says so if no action has ever succeeded, or no write although there were no faults.
@@ -263,7 +271,7 @@ export class RecoveryCheck {
     );
     return (
       invokedAt >= this.#healedAt &&
-      time.now() < explainedUntil + pastAftermathNs + delayNs &&
+      time.now() < explainedUntil + delayNs + (invokedAt > explainedUntil ? pastAftermathNs : rareErrorNs) &&
       (working.withoutError <
         Math.max(withoutErrors.operations, withoutErrors.pauses * working.longestPause) ||
         time.now() < endedAt + withoutErrors.ns)
@@ -272,10 +280,11 @@ export class RecoveryCheck {
 
   /** True if too little has been tried since the faults were healed to tell whether it works. */
   get #needsMoreCalls(): boolean {
-    const { working, workload, time } = this.#request;
-    if (this.#healedAt === -Infinity) return false;
+    const { plan, working, workload, time } = this.#request;
+    if (this.#healedAt === -Infinity || this.#isShrunk) return false;
     const elapsed = time.now() - Math.max(this.#began, this.#healedAt);
-    if (!workload.hasProperties) return working.withoutError < withoutErrors.operations && elapsed < calmNs;
+    const { operations, ns } = plan.outages ? calm.thorough : calm.usual;
+    if (!workload.hasProperties) return working.withoutError < operations && elapsed < ns;
     const since = elapsed < untriedMs * 1e6 ? -Infinity : time.now() - untriedMs * 1e6;
     return (
       working.hasUntried || (working.fewestWithoutError(since) < callsPerNode && elapsed < this.#aftermathNs)

@@ -449,11 +449,12 @@ function tooFewNodes(name: string, { anywhere, byNode }: Kind, healedAt: number)
 function declines(name: string, { anywhere, byNode, usual }: Kind): Suspicion[] {
   return [[undefined, anywhere] as const, ...byNode].flatMap(([node, outcomes]) => {
     const { declinedSince, accepted, recent, recentFailure } = outcomes;
-    if (
-      declinedSince === undefined ||
-      (accepted === 0 && (node !== undefined || anywhere.lastSuccess === -Infinity))
-    )
-      return [];
+    // A node that accepts nothing has either lost its role, or is among the failing nodes of `tooFewNodes`.
+    const isServed =
+      accepted > 0 ||
+      recentFailure?.failure?.kind === 'slowness' ||
+      (node === undefined && anywhere.lastSuccess > -Infinity);
+    if (declinedSince === undefined || !isServed) return [];
     return {
       what: `${name} still failed in ${recent.length - accepted} of its last ${recent.length} attempts${node === undefined ? '' : ` at ${node}`}`,
       before: `${Math.round(100 * usual)} % had succeeded earlier`,

@@ -200,6 +200,18 @@ export const TROUBLES: readonly Trouble[] = [
     'Every job runs twice, also long before the first pause.',
   ),
   doubts(
+    'some-run-twice',
+    { ...JOBS, with: { ...JOBS.with, work: 200 } },
+    /No fault explains/,
+    'After a restart, one job in ten runs twice, but only while jobs are added in batches.',
+  ),
+  doubts(
+    'rare-errors',
+    { ...RESTARTS, nemesisInterval: '1s', outages: true },
+    UNEXPLAINED,
+    'One request in eighty ends with an error, and a fault is close during the whole load.',
+  ),
+  doubts(
     'done-not-stored',
     { ...JOBS, ...LATE_FAULT },
     /No fault explains/,

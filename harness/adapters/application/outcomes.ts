@@ -62,9 +62,17 @@ const rejectsData = (error: unknown, exchanges: Exchanges): error is Error =>
 const ownError = (cause: Error, { lastAnswers }: Exchanges): Error =>
   new Inexcusable(`it threw “${quote(cause.message)}” when ${lastAnswers.at(-1)}`, { cause });
 
-/** Returns whether an assertion failed because of a definite response status, such as 404. */
-const isAboutAnswer = (error: unknown, { statuses }: Exchanges): error is AssertionError =>
-  isFailedAssertion(error) && statuses.has(error.actual as number) && !isRoutine(error.actual as number);
+/**
+ * Returns whether an assertion is about something that the function has received, such as a 404 or a price, rather than
+ * about a request that has failed.
+ */
+const isAboutOtherData = (error: unknown, { statuses, ended }: Exchanges): error is AssertionError =>
+  isFailedAssertion(error) &&
+  (statuses.has(error.actual as number)
+    ? !isRoutine(error.actual as number)
+    : statuses.size > 0 &&
+      error.actual !== null &&
+      ended.every(({ status = NaN }) => status < 400 || comparesData(error, status)));
 
 /**
  * Returns whether an assertion compared two values of the same kind, other than a response's status. The action then
@@ -115,7 +123,7 @@ export async function resultOfAction(
     if (isNotApplied(error) || isViolation(error)) throw error;
     const { failure, refusal, lastStatus, lastAnswers, damage } = exchanges;
     if (damage !== undefined && !isFailedAssertion(error)) throw damage;
-    if (isAboutAnswer(error, exchanges) && failure !== undefined && exchanges.failedWrite === undefined)
+    if (isAboutOtherData(error, exchanges) && failure !== undefined && exchanges.failedWrite === undefined)
       throw new Inexcusable(`after a failed read, an assertion failed: ${describeAssertion(error)}`);
     // The action lacked some data, or its request conflicted with another one, so its own error proves nothing.
     if (failure !== undefined && (isFailedAssertion(error) || isMistake(error)))

@@ -105,6 +105,8 @@ test.for([
   ['echo "{}"; echo "curl: (22) The requested URL returned error: 503" >&2; exit 22', 'error'],
   ['echo "curl: (22) The requested URL returned error: 404" >&2; exit 22', 'failed'],
   ['echo "k7 has a total of 503"; exit 1', 'failed'],
+  ['echo "wrong total: expected 500, got 502"; exit 1', 'failed'],
+  ['echo "expected 200, got 502"; exit 1', 'error'],
   ['if then', 'error'],
   [`echo "KeyError: 'SHOP_URL'"; exit 1`, 'error'],
   ['echo "AssertionError: KeyError is not what k7 should have"; exit 1', 'failed'],

@@ -138,9 +138,13 @@ const ROUTINE = new RegExp(
 
 /**
  * Returns the beginning of a line, without any status that the command merely expected, as in `expected 409, got 200`.
+ * If it expected a number that is no such status, the number that it got is not one either.
  */
 const searchedPartOf = (line: string): string =>
-  line.slice(0, 1000).replaceAll(/\b(expect\w*|want\w*|should \w+|instead of)\b[^\d,;]{0,20}\d{3}\b/gi, '');
+  line
+    .slice(0, 1000)
+    .replaceAll(/\b(expect|want)\w*\b[^\d,;]{0,20}(?![234]\d\d\b)\d+\b\D{0,20}\bgot \d+/gi, '')
+    .replaceAll(/\b(expect\w*|want\w*|should \w+|instead of)\b[^\d,;]{0,20}\d{3}\b/gi, '');
 
 /** Returns whether a command gave up only because of a status such as 409 or 429. */
 export const isRoutine = ({ lastWords }: Ending): boolean =>

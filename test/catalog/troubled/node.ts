@@ -63,15 +63,18 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       if (f === 'cas') return value === (input as unknown[])[0] && (put((input as unknown[])[1]), true);
       if (f === 'enqueue') return put([...elements, input]);
       if (f === 'dequeue') return (put(elements.slice(1)), elements[0] ?? null);
+      if (f === 'add' && trouble === 'some-run-twice' && (input as unknown[]).length > 1) addedAt = upMs();
       if (f === 'add' && trouble === 'drops-late-jobs') {
         // After the load, jobs are added half a second apart.
         const isFirstLate = !hasDropped && upMs() > 5000 && upMs() - addedAt > 400;
         addedAt = upMs();
         if (isFirstLate) return void (hasDropped = true);
       }
-      if (f === 'finish' && trouble === 'runs-twice') {
+      if (f === 'finish' && (trouble === 'runs-twice' || trouble === 'some-run-twice')) {
         const [{ id: job }] = input as [StoredJob];
-        if (!finished.has(job)) return void finished.add(job);
+        const isAffected =
+          trouble === 'runs-twice' || (wasRestarted && job.endsWith('7') && upMs() - addedAt < 300);
+        if (isAffected && !finished.has(job)) return void finished.add(job);
       }
       if (f === 'take' && (trouble === 'renews' || (trouble === 'renewal-dies' && !wasRestarted))) {
         const jobs = table.jobs().map((job) => (job.isLeased ? { ...job, due: job.due + RENEWED_MS } : job));
@@ -120,6 +123,7 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       if (trouble === 'read-errors' && f === 'read' && isRare())
         throw new Error(`error ${random.below(1000)}`);
       if (trouble === 'write-errors' && f === 'write' && isRare()) throw new Error('internal error');
+      if (trouble === 'rare-errors' && random.below(80) === 0) throw new Error('internal error');
       if (trouble === 'declared-errors' && isRare()) throw new Error('too many requests');
       if (trouble === 'conflicts' && isRare()) throw new NotApplied('the transaction conflicted');
       if (trouble === 'drops-requests' && isRare()) await new Promise(() => {});
