@@ -730,9 +730,9 @@ export class Load {
     });
     let hasHandledError = false;
     for (const request of details?.requests ?? []) {
-      const { name, failure: given } = request;
+      const { failure: given } = request;
       const own = given && this.#isExpected(given.message) ? { ...given, kind: 'refusal' as const } : given;
-      working.add({ name, node: request.node, invokedAt, endedAt, failure: own, isRequest: true });
+      working.add({ ...request, invokedAt, endedAt, failure: own, isRequest: true });
       if (!isAnswered || own?.kind !== 'error') continue;
       this.#errors.handled({
         what: f,

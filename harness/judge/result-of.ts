@@ -47,7 +47,7 @@ export function resultOf(judged: ResultInput): Result {
     ...starvationFindings(
       statistics.overload,
       statistics.metrics.operationsPerSecond,
-      cutShort ? 0 : requestedRateOf(plan, statistics, properties),
+      cutShort ? 0 : requestedRateOf(plan, statistics),
     ),
     ...findingsOf(plan, statistics, cutShort, properties?.findings, unexplained),
     ...unseenLosses(leaves(found.map((one) => one.verdict))),
@@ -88,7 +88,10 @@ export function resultOf(judged: ResultInput): Result {
       statistics,
       cutShort,
       swarm: plan.swarm,
-      requestedRate: requestedRateOf(plan, statistics, properties),
+      // Commands may take any amount of time, so it is no surprise if they do not reach the rate.
+      requestedRate: runsCommands(plan.requires, properties?.results ?? [])
+        ? undefined
+        : requestedRateOf(plan, statistics),
       properties: properties?.results,
       extents: violated?.verdict.extents ?? [],
       violation: shown,
@@ -121,14 +124,9 @@ export function resultOf(judged: ResultInput): Result {
 
 /**
  * Returns the number of operations per second that the plan requested. The result is undefined if the plan skips some
- * operations, as a shrunk plan does. It is also undefined if the plan runs commands, whose duration is unpredictable.
+ * operations, as a shrunk plan does.
  */
-function requestedRateOf(
-  { phases: [main], requires }: Plan,
-  { phases }: HistoryStatistics,
-  properties: JudgedProperties | undefined,
-): number | undefined {
-  if (runsCommands(requires, properties?.results ?? [])) return undefined;
+function requestedRateOf({ phases: [main] }: Plan, { phases }: HistoryStatistics): number | undefined {
   return main?.operations === undefined && phases.includes('main') ? main?.perSecond : undefined;
 }
 

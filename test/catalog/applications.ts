@@ -233,6 +233,22 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     says: /Order not found/,
   },
   {
+    behavior: 'starts-cold',
+    workload: 'readback',
+    about: 'Just after a restart, a new order cannot be found, and the action returns that 404.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /after its write was accepted, .* returned 404/,
+  },
+  {
+    behavior: 'vouchers-stay-refused',
+    workload: 'checkouts',
+    about: 'After a restart, the one checkout in eight that uses a voucher gets 409 for good.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /with \?voucher failed in a row/,
+  },
+  {
     behavior: 'keys-stay-locked',
     about: 'An order that failed while the database was down gets 409 for good, although new orders work.',
     restarts: true,

@@ -152,6 +152,13 @@ export async function resultOfAction(
   if (failed !== undefined) throw failed instanceof StatusError ? refused(failed) : (failed as Error);
   if (!(result instanceof Response)) return result;
   const { status } = result;
+  if (
+    (status === 404 || status === 410) &&
+    exchanges.mayHaveWritten &&
+    !exchanges.failure &&
+    !exchanges.hasPolled
+  )
+    throw new Inexcusable(`after its write was accepted, ${exchanges.lastAnswers.at(-1)}`);
   if (isRefusal(status))
     throw refused(
       new StatusError(exchanges.lastAnswers.at(-1) ?? `the response has the status ${status}`, status),

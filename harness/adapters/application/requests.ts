@@ -8,6 +8,9 @@ import { kindOfError } from '../../support/error-kinds.ts';
 import { isRead, type EndedRequest, type Exchanges } from './exchanges.ts';
 import { isRoutine } from './outcomes.ts';
 
+/** The number of characters of a request's query and body that identify its feature. */
+const MAX_FEATURE = 200;
+
 /** How a function has ended. It is `declared` if it has thrown `NotApplied` itself, as when a shop has sold out. */
 type Ending = 'succeeded' | 'declared' | 'failed';
 
@@ -22,7 +25,12 @@ export function reportRequests(
     const { node, message } = request;
     if (node === undefined) return [];
     const kind = kindOf(request, isInvariant, ending);
-    return [{ name: `${patternOf(request)} in “${name}”`, node, failure: kind && { kind, message } }];
+    const pattern = patternOf(request);
+    const words = kindOfError(
+      [/\?.*/s.exec(request.target)?.[0], request.body].join('').slice(0, MAX_FEATURE),
+    );
+    const feature = words === '' || isInvariant ? undefined : `requests ${pattern} with ${words}`;
+    return [{ name: `${pattern} in “${name}”`, node, feature, failure: kind && { kind, message } }];
   });
   call.noteDetails?.({ requests, isProperAnswer: ending === 'declared' });
 }

@@ -49,6 +49,8 @@ test.for<[string, boolean]>([
   ['echo "k7 has two numbers"; exit 1', true],
   ['echo "k7 has two numbers"; exit 3', false],
   ['echo "assertion left == right failed"; exit 101', true],
+  ['echo "curl: (22) The requested URL returned error: 404"; exit 22', true],
+  ['echo "curl: (22) The requested URL returned error: 500"; exit 22', false],
   ['exit 1', false],
   ['echo "placing an order"; exit 1', false],
   [`${REFUSED}; exit 1`, false],

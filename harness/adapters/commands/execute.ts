@@ -136,6 +136,9 @@ const ROUTINE = new RegExp(
   'i',
 );
 
+/** Matches the messages of a program that has not found some data. */
+const MISSING = new RegExp(`(${BEFORE_STATUS}) ?(404|410)\\b`, 'i');
+
 /**
  * Returns the beginning of a line, without any status that the command merely expected, as in `expected 409, got 200`.
  * If it expected a number that is no such status, the number that it got is not one either.
@@ -178,7 +181,8 @@ const BEFORE_SOURCE = /^\s*File ".*", line \d+|^(file:\/\/)?\/\S+:\d+$/;
 
 /**
  * Returns whether a driver command that has failed says that it saw something wrong, rather than that a request did not
- * succeed. Such a command exits with 1 or has failed an assertion, and its last words are a message of its own.
+ * succeed. Such a command exits with 1 or has failed an assertion, and its last words are a message of its own. A
+ * command that gives up because of a 404 has seen something wrong too.
  *
  * @param isUsual returns whether the command also prints this line when it succeeds
  * @param printsErrors whether the command is known to say so when a request fails, in which case it needs no message
@@ -189,6 +193,7 @@ export function reportsProblem(
   printsErrors = false,
 ): boolean {
   const lines = lastWords.flatMap((words) => words.filter((_, i) => !BEFORE_SOURCE.test(words[i - 1] ?? '')));
+  if (lines.some((line) => MISSING.test(searchedPartOf(line))) && !lines.some(isUnreachable)) return true;
   return (
     (code === 1 || lines.some((line) => FAILED_ASSERTION.test(line.slice(0, 1000)))) &&
     (printsErrors || !lines.every(isUsual)) &&

@@ -135,6 +135,7 @@ function api() {
     if (behavior === 'reads-stay-forbidden' && isBack()) return [403, 'not allowed'];
     if (behavior === 'drops-orders' && ++requests % 5 === 0) return [404, 'no such order'];
     if (behavior === 'limits-first-read' && ++requests === 1) return [429, 'slow down'];
+    if (behavior === 'starts-cold' && isBack(1000)) return [404, 'no such order'];
     if (behavior === 'garbles' && isBack(1000)) return [200];
     const idleMs = performance.now() - lastWrite;
     if (behavior === 'hides-old-orders' && row.newer > 10) return [404, 'no such order'];
@@ -162,6 +163,10 @@ function api() {
       if (status === 200 && !(behavior === 'denies-orders' && isBack(1000))) return [200, { data: key }];
       return [200, { errors: [{ message: status ? 'Order not found' : 'Unexpected error' }] }];
     }
+    if (resource === 'checkouts')
+      return behavior === 'vouchers-stay-refused' && isBack() && key.endsWith('?voucher')
+        ? [409, 'not now']
+        : await ask('insert', key.split('?')[0]);
     // A coupon is redeemed three times, of which only the first may succeed.
     if (resource === 'coupons') {
       redeemed.set(key, (redeemed.get(key) ?? 0) + 1);

@@ -293,6 +293,21 @@ export default defineSystem({
         },
       },
     }),
+    application({
+      name: 'readback',
+      actions: { order: async (context) => (await order(context), await find(context)) },
+      invariants: charged,
+    }),
+    application({
+      name: 'checkouts',
+      actions: {
+        order: ({ key, node, fetch, random }) =>
+          fetch(`http://${node}/checkouts/${key}?${random.below(8) === 0 ? 'voucher' : 'card'}`, {
+            method: 'POST',
+          }),
+      },
+      invariants: charged,
+    }),
     application({ name: 'coupons', actions: { redeem }, invariants: charged }),
     application({
       name: 'coupon-checks',

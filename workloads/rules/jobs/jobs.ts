@@ -313,7 +313,7 @@ class JobCheck {
     const last = attempts.findLast(({ node }) => node === idle[0]);
     if (idle.length === 0 || last === undefined) return undefined;
     const since = attempts.filter(({ call }) => call > last.call).length;
-    return `${idle[0]} started its last job${atTime(last.callTime)}, and took none of the ${since} after that, although all faults were healed; look at its output to see whether it has given up`;
+    return `${idle[0]} started its last job${atTime(last.callTime)}, and took none of the ${since} after that, although all faults were healed; look at its output to see whether it has given up, or raise --rate if it gets jobs only while the other workers are busy`;
   }
 
   /**
