@@ -156,12 +156,16 @@ export class FinalPhase {
     if (plan.faults.length > 0) await this.#untilErrorsStop(phase, began);
   }
 
-  /** Reveals a node that can no longer read some keys, although the other nodes can. `began` is the start of the phase. */
+  /**
+   * Reveals a node that can no longer read some keys, although the other nodes can (step 5 of the final phase).
+   *
+   * @param began the time at which the phase began, in nanoseconds
+   */
   async #untilErrorsStop(phase: Phase, began: number): Promise<void> {
     const { system, load, nodes, time, signal } = this.#request;
     const end = began + aftermathOf(system.electionSeconds);
     this.#clientsAt = undefined;
-    for (let isLast = time.now() > end; !isLast && !signal.aborted;) {
+    for (let isLast = false; !isLast && !signal.aborted;) {
       const failing = nodes.filter(({ name }) => this.#keys.erred.get(name)?.size);
       if (failing.length === 0) return;
       await time.sleep(pauseMs, signal).catch(() => {});

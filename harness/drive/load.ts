@@ -712,7 +712,7 @@ export class Load {
     const { working, hasProperties } = this.#request;
     const { f, node, process, key, value, isRead, isRefused, details } = operation;
     const endedAt = this.#time.now();
-    const isAnswered = type === 'ok' || details?.isProperAnswer === true;
+    const isAnswered = type === 'ok' || (isRefused && details?.isProperAnswer === true);
     const failure: AttemptFailure | undefined = isAnswered
       ? this.#fruitless(f, output)
       : { kind: isRefused ? 'refusal' : 'error', message: error };

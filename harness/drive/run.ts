@@ -100,7 +100,7 @@ export class RunDriver {
    */
   readonly #overdue = new Map<string, number>();
   #faultsEndedAt = 0;
-  /** The time at which the nodes that had crashed were ready again. The system must recover from that as from a fault. */
+  /** The time at which the nodes that had crashed were ready again. A crash counts as a fault until then. */
   #restartedAt = -Infinity;
   /** How many times as long as planned the main phase lasted. See {@link Phase.finishesRound}. */
   #overrun = 1;

@@ -413,7 +413,8 @@ export class WorkingOperations {
 /**
  * Checks whether a kind of attempt works at as many nodes as it did at one time before the faults. It works at a node if
  * it has succeeded there since `healedAt`, or has not failed since its last success. If it has lately only failed, at
- * every node, it does not work even if it has succeeded since `healedAt`. One that has only ever been refused is ignored.
+ * every node, it does not work even if it has succeeded since `healedAt`.
+ * A kind that has only ever been refused is ignored.
  */
 function tooFewNodes(name: string, { anywhere, byNode }: Kind, healedAt: number): Suspicion | undefined {
   const hasWorked = anywhere.lastSuccess > -Infinity;

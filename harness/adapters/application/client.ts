@@ -10,8 +10,15 @@ import type { ActionCall, ActionContext, Application, SentRequest } from './type
 import { prerequisitesOf, type NamedInvariant } from './definition.ts';
 import { Exchanges, StatusError } from './exchanges.ts';
 import { EVERY_REPLICA } from './generators.ts';
-import { evaluation, isNotApplied, isRoutine, Refused, resultOfAction } from './outcomes.ts';
-import { DismissedFailures, reportRequests } from './requests.ts';
+import {
+  DismissedFailures,
+  evaluation,
+  isNotApplied,
+  isRoutine,
+  Refused,
+  resultOfAction,
+} from './outcomes.ts';
+import { reportRequests } from './requests.ts';
 import { quote, Routes, servicesFor } from './services.ts';
 
 const SETUP_MS = 120_000;

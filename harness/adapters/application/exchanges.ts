@@ -114,8 +114,8 @@ export class Exchanges {
   }
 
   /**
-   * A write before the last request that met a conflict, although the function never looked at its status, and no other write to the same place
-   * was accepted. The function may have assumed that the write took effect.
+   * A write that met a conflict whose status the function never looked at, so that it may have assumed that the write
+   * took effect. This excludes the last request, and a write to a place at which another one was accepted.
    */
   get overlookedConflict(): EndedRequest | undefined {
     const placeOf = ({ method, target }: Request): string => `${method} ${target}`;

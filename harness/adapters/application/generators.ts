@@ -184,7 +184,10 @@ export function finalOperations(
   ]);
 }
 
-/** Creates each generator when the one before it is done. None may be done while any of its operations is in progress. */
+/**
+ * Creates each generator when the one before it is done. A generator must not be done while any of its operations is in
+ * progress.
+ */
 function oneAfterAnother(steps: (() => OperationGenerator<Operations>)[]): OperationGenerator<Operations> {
   let current = steps.shift()?.();
   return {

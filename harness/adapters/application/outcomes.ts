@@ -1,7 +1,7 @@
 /** Decides what one call of an action or an invariant means, from how it ended and from the responses that it got. */
 import { inspect, stripVTControlCharacters } from 'node:util';
 import { ExpectedError, Inexcusable, NotApplied, RoutineError, Violation } from '../../errors.ts';
-import { ROUTINE_STATUSES } from '../../support/error-kinds.ts';
+import { kindOfError, ROUTINE_STATUSES } from '../../support/error-kinds.ts';
 import { isMistake, isViolation } from '../../support/inspect-error.ts';
 import type { Evaluation } from '../../workload.ts';
 import type { NamedInvariant } from './definition.ts';
@@ -220,6 +220,31 @@ export async function evaluation(
   const doubt = doubtAbout(violated, exchanges);
   if (doubt) throw doubt;
   return { violated };
+}
+
+/**
+ * A function that fails right after a conflict has probably stumbled over it, which proves nothing. This class withdraws
+ * that excuse if the same function has got the same response in another call without failing.
+ */
+export class DismissedFailures {
+  readonly #seen = new Map<string, { isTolerated?: true; failure?: string | undefined }>();
+
+  /** Resolves like `outcome`, which is that of a call of the function `name`, unless an excuse has to be withdrawn. */
+  check<T>(name: string, exchanges: Exchanges, outcome: Promise<T>): Promise<T> {
+    return outcome.finally(() => {
+      const last = exchanges.ended.at(-1);
+      if (!last?.status || !isRoutine(last.status) || exchanges.failure !== undefined) return;
+      // The body may tell a conflict that the function expects from one that it does not.
+      const id = `${name} ${last.status} ${kindOfError(last.message)}`;
+      const seen = this.#seen.get(id) ?? {};
+      this.#seen.set(id, seen);
+      if (exchanges.hasReturned) seen.isTolerated = true;
+      const failure = (seen.failure ??= exchanges.dismissed);
+      if (!seen.isTolerated || failure === undefined) return;
+      seen.failure = undefined;
+      throw new Inexcusable(`${failure}, after a status ${last.status} that it normally accepts`);
+    });
+  }
 }
 
 interface AssertionError extends Error {

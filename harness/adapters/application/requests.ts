@@ -1,11 +1,10 @@
 /**
- * Reports the single requests of an action or an invariant to the driver. Retries, fallbacks and ignored statuses would
+ * Reports the individual requests of an action or an invariant to the driver. Retries, fallbacks and ignored statuses would
  * otherwise hide an application that has not recovered.
  */
-import type { AdapterCall, CallDetails, AttemptFailure } from '../../client.ts';
-import { Inexcusable } from '../../errors.ts';
+import type { AdapterCall, AttemptFailure, CallDetails } from '../../client.ts';
 import { kindOfError } from '../../support/error-kinds.ts';
-import { isRead, type EndedRequest, type Exchanges } from './exchanges.ts';
+import { isRead, type EndedRequest } from './exchanges.ts';
 import { isRoutine } from './outcomes.ts';
 
 /** The number of characters of a request's query and body that identify its feature. */
@@ -55,29 +54,4 @@ function kindOf(
   if (isInvariant && (status === 404 || status === 410)) return undefined;
   const isConflict = isRoutine(status) && status !== 429 && !isRead(request);
   return isConflict && ending === 'succeeded' ? 'conflict' : 'refusal';
-}
-
-/**
- * A function that fails right after a conflict has probably stumbled over it, which proves nothing. This class withdraws
- * that excuse if the same function has got the same response in another call without failing.
- */
-export class DismissedFailures {
-  readonly #seen = new Map<string, { isTolerated?: true; failure?: string | undefined }>();
-
-  /** Resolves like `outcome`, which is that of a call of the function `name`, unless an excuse has to be withdrawn. */
-  check<T>(name: string, exchanges: Exchanges, outcome: Promise<T>): Promise<T> {
-    return outcome.finally(() => {
-      const last = exchanges.ended.at(-1);
-      if (!last?.status || !isRoutine(last.status) || exchanges.failure !== undefined) return;
-      // The body may tell a conflict that the function expects from one that it does not.
-      const id = `${name} ${last.status} ${kindOfError(last.message)}`;
-      const seen = this.#seen.get(id) ?? {};
-      this.#seen.set(id, seen);
-      if (exchanges.hasReturned) seen.isTolerated = true;
-      const failure = (seen.failure ??= exchanges.dismissed);
-      if (!seen.isTolerated || failure === undefined) return;
-      seen.failure = undefined;
-      throw new Inexcusable(`${failure}, after a status ${last.status} that it normally accepts`);
-    });
-  }
 }

@@ -38,7 +38,8 @@ export interface ActionContext extends Services {
   readonly node: string;
   /**
    * An object in which this client can keep a login or other state from one call to the next. After a call with an
-   * unknown outcome, the client is replaced, and its successor begins with an empty object.
+   * unknown outcome, the client is replaced, and its successor begins with an empty object. So does a client whose
+   * session Labrys has set aside, in order to use it again after the faults.
    */
   // oxlint-disable-next-line typescript/no-explicit-any
   readonly session: Record<string, any>;
