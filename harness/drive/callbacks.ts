@@ -12,6 +12,7 @@ import type { Started } from './start-workload.ts';
 import type { EndedAttempt } from './working-operations.ts';
 import { ignoringFullDisk } from '../record/full-disk.ts';
 
+/** Lets the driver observe the outcomes of callbacks. */
 export interface WatchedCallbacks {
   /** Sets the function that is called whenever a callback has ended, unless a client had tried to withdraw it. */
   readonly watchCallbacks?: ((listener: (attempt: EndedAttempt) => void) => void) | undefined;

@@ -32,12 +32,12 @@ const untriedMs = 2000;
 const leastFailedWrites = 10;
 /**
  * Errors have stopped once this many operations have been answered since the last one, and this much time has passed.
- * Rare errors must also have paused so many times as long as ever before.
+ * The current series without an error must also be `pauses` times as long as the longest earlier one.
  */
 const withoutErrors = { operations: 50, ns: 1e9, pauses: 5 };
 /**
- * Even without errors, a store must answer so many operations after the faults, unless that takes longer than the given
- * time. A test with {@link Plan.outages} is thorough, so it also looks for rare errors.
+ * Even without errors, a store must answer this number of operations after the faults, unless that takes longer than
+ * the given time. A test with {@link Plan.outages} is thorough, so it also looks for rare errors.
  */
 const calm = { usual: { operations: 50, ns: 3e9 }, thorough: { operations: 300, ns: 10e9 } };
 /**
@@ -297,7 +297,7 @@ export class RecoveryCheck {
     return working.suspicions().filter(({ before }) => before !== undefined || !workload.hasProperties);
   }
 
-  /** Waits until everything works again. Returns what does not within the given time. */
+  /** Waits until everything works again. Returns the problems that remain after the given time. */
   async #untilAllWork(seconds: number): Promise<readonly Suspicion[]> {
     const { plan, workload, time } = this.#request;
     const began = time.now();

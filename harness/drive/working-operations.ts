@@ -1,4 +1,4 @@
-/** Tracks what works during a run, in order to tell whether everything works again after the faults. */
+/** Tracks the outcomes of operations during a run, in order to tell whether everything works again after the faults. */
 import type { Key } from 'knossos-js';
 import type { AttemptFailure } from '../client.ts';
 
@@ -182,7 +182,7 @@ class Kind {
 /** The failures in a row of the attempts that have one thing in common, such as their key. */
 interface Series {
   readonly failures: number;
-  /** The probability that a healthy system fails so often in a row. */
+  /** The probability that a healthy system has this many failures in a row. */
   readonly chance: number;
   readonly since: number;
   readonly last: EndedAttempt;
@@ -356,7 +356,7 @@ export class WorkingOperations {
       for (const outcomes of [anywhere, ...byNode.values()]) outcomes.forgetRecent();
   }
 
-  /** Returns everything that does not work as well as it used to, beginning with what is most fundamental. */
+  /** Returns everything that works less well than it used to. Operations that fail at whole nodes come first. */
   suspicions(): Suspicion[] {
     const healedAt = this.#noticeHealing();
     const kinds = [...this.#kinds];
@@ -373,7 +373,7 @@ export class WorkingOperations {
     return this.#withoutError;
   }
 
-  /** The highest value of {@link withoutError} that an error has ended since the faults were healed. */
+  /** The length of the longest series of operations that an error has ended since the faults were healed. */
   get longestPause(): number {
     this.#noticeHealing();
     return this.#longestPause;
@@ -413,8 +413,8 @@ export class WorkingOperations {
 /**
  * Checks whether a kind of attempt works at as many nodes as it did at one time before the faults. It works at a node if
  * it has succeeded there since `healedAt`, or has not failed since its last success. If it has lately only failed, at
- * every node, it does not work even if it has succeeded since `healedAt`.
- * A kind that has only ever been refused is ignored.
+ * every node, it does not work even if it has succeeded since `healedAt`. A kind that has only ever been refused is
+ * ignored.
  */
 function tooFewNodes(name: string, { anywhere, byNode }: Kind, healedAt: number): Suspicion | undefined {
   const hasWorked = anywhere.lastSuccess > -Infinity;

@@ -83,7 +83,7 @@ export class Exchanges {
   readonly inspected = new Set<string>();
   /** True if the function has returned, and has not found that its invariant is violated. */
   hasReturned = false;
-  /** What the function has complained about, if that was put down to the last response being a conflict. */
+  /** The message of the function's failure, if Labrys attributed that failure to a conflict in the last response. */
   dismissed: string | undefined;
   /** True if the body of a response may have been cut off without an error. */
   mayBeCutOff = false;

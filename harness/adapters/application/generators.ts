@@ -35,7 +35,7 @@ export class Traffic implements OperationGenerator<Operations> {
    * because `labrys shrink` skips some generated actions.
    */
   readonly keys: Key[] = [];
-  /** The actions that have succeeded on each key, in order, and those that may have taken effect on it. */
+  /** The actions that have succeeded on each key, and those that may have taken effect on it. */
   readonly #actionsOn = new Map<Key, { readonly succeeded: Set<string>; readonly possible: string[] }>();
   readonly #actions: readonly string[];
   readonly #always: readonly Property[];
