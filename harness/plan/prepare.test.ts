@@ -194,6 +194,17 @@ test('a version that the runtime would not start is refused', async () => {
   ).resolves.toBeDefined();
 });
 
+test.for([
+  [{ nemesis: 'kill' }, 'never'],
+  [{ nemesis: 'swarm', nodes: 3 }, 'never'],
+  [{ nemesis: 'swarm', quorum: 'always' }, 'always'],
+  [{ nemesis: 'swarm', nodes: 1 }, 'always'],
+  [{ nemesis: 'kill', nodes: 1 }, undefined],
+] as const)('a system that needs its majority runs %j with the quorum %s', async ([given, quorum]) => {
+  for (const seed of [1, 2, 3])
+    expect((await resolveTest('mysql', { runtime: 'local', seed, ...given })).options.quorum).toBe(quorum);
+});
+
 test('an option selects another definition of a system, which may need every node', async () => {
   const resolved = (topology: string, nemesis = 'kill', seed = 1) =>
     resolveTest('mongodb', { runtime: 'local', options: { topology }, nemesis, seed });

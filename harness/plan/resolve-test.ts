@@ -3,11 +3,12 @@ import { UsageError } from '../errors.ts';
 import type { Project } from '../provision/docker/compose/project.ts';
 import type { RuntimeName } from '../runtime.ts';
 import { usesImages } from '../settings.ts';
-import type { Settings, System } from '../system.ts';
+import { quorumNeededBy, type Settings, type System } from '../system.ts';
 import { needsImage } from './check-recipes.ts';
 import { withRuntimeOf } from './compose/compose-file.ts';
 import { drawTest } from './swarm/draw-test.ts';
 import { isSwarm } from './parse.ts';
+import { defaultNodes } from './create-plan.ts';
 import { availableNames, systemOptions } from './plugin-options.ts';
 import { combinations, parseModels, refutableBy } from './select-models.ts';
 import { withRuntimeHere } from './select-runtime.ts';
@@ -96,7 +97,8 @@ async function completeOptions(
   const model = given.model && parseModels(given.model, combinations(await refutableBy(system)));
   const drawn = isSwarm(given.nemesis) ? await drawTest(system, given, seed, model) : undefined;
   const options = { ...(drawn?.options ?? given), seed, model };
-  if (system.needsEveryNode) options.quorum ??= 'always';
+  const quorum = quorumNeededBy(system, options.nodes ?? system.size ?? defaultNodes);
+  if (quorum) options.quorum ??= quorum;
   return { options, role: drawn?.role };
 }
 

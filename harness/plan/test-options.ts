@@ -272,7 +272,7 @@ export const OPTIONS = {
     'faults',
     '--quorum <lost>',
     oneOf('never', 'always', 'mix'),
-    'whether faults may take down a majority of the nodes: never, always or mix (default: mix)',
+    'whether faults may take down a majority of the nodes: never, always or mix (default: mix, unless the system needs another)',
     { usual: 'mix' },
   ),
   outages: row(

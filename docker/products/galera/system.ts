@@ -15,6 +15,7 @@ export default defineSystem({
   about:
     'MariaDB with Galera from Debian’s packages: every server accepts writes, and conflicting transactions abort',
   readySeconds: 90,
+  needsMajority: true,
   ports: { sql: 3306, group: 4567, updates: 4568, copy: 4444 },
   options: {
     isolation: {

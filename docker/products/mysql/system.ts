@@ -18,6 +18,7 @@ export default defineSystem({
   rate: 100,
   readySeconds: 180,
   electionSeconds: 15,
+  needsMajority: true,
   ports: { sql: 3306, group: 33061 },
   options: {
     consistency: {

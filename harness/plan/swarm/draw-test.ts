@@ -1,6 +1,6 @@
 import type { ModelName } from 'knossos-js';
 import { seeded, type Random } from '../../random.ts';
-import { formsOf, type Settings, type System } from '../../system.ts';
+import { formsOf, quorumNeededBy, type Settings, type System } from '../../system.ts';
 import { defaultNodes } from '../create-plan.ts';
 import { Dealer } from './dealer.ts';
 import { systemOptions } from '../plugin-options.ts';
@@ -131,7 +131,11 @@ async function dealTest(
       (intervalsMs && random.fork('interval').pick(intervalsMs)),
     // Let faults take down a majority, unless the test runs a random mix of faults. Scenarios need this for most of
     // their steps. A tour needs it because a healthy majority would hide data loss on a single node.
-    quorum: given.quorum ?? defaults?.quorum ?? (role.faults === 'mix' ? undefined : 'always'),
+    quorum:
+      given.quorum ??
+      defaults?.quorum ??
+      quorumNeededBy(system, size) ??
+      (role.faults === 'mix' ? undefined : 'always'),
     outages: given.outages ?? true,
   };
   const available = workload === undefined ? [] : formsOf(system, options, definition?.name ?? workload);
