@@ -85,6 +85,8 @@ test.for<[string, boolean]>([
   ['echo "expected 409, got 200"', false],
   ['echo "could not fetch k7"', true],
   [`echo 'k7: unexpected answer {"error":"slow down"}'`, true],
+  [`echo 'AssertionError: 503 != 200'; echo 'Ran 1 test in 0.1s'; echo 'FAILED (failures=1)'`, true],
+  [`echo 'AssertionError: 404 != 200'; echo 'Ran 1 test in 0.1s'; echo 'FAILED (failures=1)'`, false],
   ['echo "could not find k7"', false],
   ['echo "k429 is gone"', false],
 ])('whether a check that runs `%s` and fails may have been refused: %s', async ([script, expected]) => {

@@ -157,9 +157,12 @@ export const isRoutine = ({ lastWords }: Ending): boolean =>
 const HINT_OF_REFUSAL =
   /\b(409|42[359]|50[234])\b|slow down|rate.?limit|throttl|try (again|later)|retry.(after|later)|\b(could ?n[o'’]t|can ?not|failed to|unable to) (fetch|get|load|reach|query|read)\b|\brequest failed/i;
 
-/** Returns whether the last message of a failed check suggests that it was told to try again later. */
-export const hintsAtRefusal = ({ lastWords }: Ending): boolean =>
-  lastWords.some((words) => lastMessage(words).some((line) => HINT_OF_REFUSAL.test(searchedPartOf(line))));
+/**
+ * Returns whether a failed check suggests that it was told to try again later. All of its output counts, because a test
+ * runner prints a summary after the assertion that failed.
+ */
+export const hintsAtRefusal = ({ lines }: Ending): boolean =>
+  lines.some((line) => HINT_OF_REFUSAL.test(searchedPartOf(line)));
 
 /** Like {@link hintsAtRefusal}, but also returns true if the check printed nothing, as with `curl -sf`. */
 export const mayHaveBeenRefused = (ending: Ending): boolean =>
