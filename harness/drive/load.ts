@@ -6,6 +6,7 @@ import { noAnswerIn } from '../support/error-kinds.ts';
 import type { Phase } from '../record/plan.ts';
 import type { Random } from '../random.ts';
 import type { Recorder } from '../record/recorder.ts';
+import { writtenKeys } from '../record/used-keys.ts';
 import type { Node } from '../runtime.ts';
 import type { Time } from '../time.ts';
 import type { OperationGenerator, Turn } from '../workload.ts';
@@ -723,21 +724,23 @@ export class Load {
     const failure: AttemptFailure | undefined = isAnswered
       ? this.#fruitless(f, output)
       : { kind: isRefused ? 'refusal' : 'error', message: error };
+    // A node that has lost its role may still serve the transactions that only read.
+    const isReadOnly = !isRead && writtenKeys(key, value).length === 0;
     working.add({
-      name: f,
+      name: isReadOnly ? `${f} without writes` : f,
       node,
       invokedAt,
       endedAt,
       failure,
-      isWrite: !isRead,
-      process: isRead || type === 'info' ? undefined : process,
+      isWrite: !isRead && !isReadOnly,
+      process: isRead || isReadOnly || type === 'info' ? undefined : process,
       // An application's keys are used only a few times, and its actions may compete for them.
       key: isRead || hasProperties ? undefined : key,
       value: isRead ? undefined : value,
       // A compare-and-set whose comparison fails does not show that the store can still write.
-      feature:
+      features:
         !isRead && !hasProperties && (output === true || !isAnswered)
-          ? `calls of ${f} that did not return false`
+          ? [`calls of ${f} that did not return false`]
           : undefined,
     });
     if (details) this.#errors.uses(f, details.usedServices);

@@ -48,8 +48,8 @@ export interface EndedAttempt {
   /** The key that was written, if the workload goes on using it. */
   readonly key?: Key | undefined;
   readonly isWrite?: boolean;
-  /** The feature that the attempt needs, as a plural noun phrase. */
-  readonly feature?: string | undefined;
+  /** The features that the attempt needs, each as a plural noun phrase. */
+  readonly features?: readonly string[] | undefined;
   /** The input of a write. */
   readonly value?: unknown;
 }
@@ -346,7 +346,8 @@ export class WorkingOperations {
     this.#writers.add(process, attempt, chance);
     this.#features.add(featureOf(attempt), attempt, chance);
     // Without a fault, a request that is refused from some point on has probably asked for something that has run out.
-    this.#features.add(attempt.feature, attempt, hadFaults ? chance : 1);
+    for (const feature of attempt.features ?? [])
+      this.#features.add(feature, attempt, hadFaults ? chance : 1);
   }
 
   /** Returns whether any operation that was invoked in the last second before the given time has succeeded at a node. */

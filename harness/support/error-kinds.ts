@@ -35,21 +35,31 @@ export const soundsLikeDamage = (message: string): boolean =>
     DAMAGE.test(part.replaceAll(REQUEST, '')),
   );
 
+/** Returns a function that searches an error message for some words, ignoring the request that the message quotes. */
+const saying =
+  (words: RegExp) =>
+  (message: string): boolean =>
+    words.test(message.slice(0, MAX_SEARCHED).replaceAll(REQUEST, ''));
+
 /** Returns whether an error message speaks of a rate limit. */
-export const soundsLikeRateLimit = (message: string): boolean =>
-  /\b429\b|too many requests|rate.?limit|throttl/i.test(
-    message.slice(0, MAX_SEARCHED).replaceAll(REQUEST, ''),
-  );
+export const soundsLikeRateLimit = saying(/\b429\b|too many requests|rate.?limit|throttl/i);
 
 /** Returns whether an error message says that a service turns requests away for the moment. */
 export const soundsLikeComeBackLater = (message: string): boolean =>
-  soundsLikeRateLimit(message) || /\b50[234]\b/.test(message.slice(0, MAX_SEARCHED).replaceAll(REQUEST, ''));
+  soundsLikeRateLimit(message) || saying(/\b50[234]\b/)(message);
 
 /** Returns whether an error message speaks of a lock that somebody else holds. */
-export const soundsLikeLock = (message: string): boolean =>
-  /(?<![a-z])(dead)?lock|(?<![a-z])busy(?![a-z])/i.test(
-    message.slice(0, MAX_SEARCHED).replaceAll(REQUEST, ''),
-  );
+export const soundsLikeLock = saying(/(?<![a-z])(dead)?lock|(?<![a-z])busy(?![a-z])/i);
+
+/** Returns whether a refusal says that the same request has been made before. */
+export const soundsLikeDuplicate = saying(
+  /duplicate|already|exists|in.progress|idempoten|concurrent|\b(re)?used\b|taken|unique/i,
+);
+
+/** Returns whether a refusal says that the time for the request has passed. */
+export const soundsLikeTooLate = saying(
+  /expire|too (late|old)|no longer|timed out|lapsed|closed|cancel|released|already/i,
+);
 
 /**
  * Returns whether the error of a request must have arisen in the services that handled it. That is the case if one of them

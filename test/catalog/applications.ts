@@ -265,7 +265,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about:
       'Every fifth order gets 409. The action ignores that and expects the order, which must not accuse the shop.',
     verdict: 'undecided',
-    says: /it ignored the status when .* returned 409/,
+    says: /returned 409 .* which may be why/,
   },
   {
     behavior: 'conflicts',
@@ -276,9 +276,24 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
   {
     behavior: 'stores-refused',
     workload: 'careful',
-    about: 'The same happens, but the refused orders are stored.',
-    verdict: 'violation',
+    about:
+      'The same happens, but the refused orders are stored. The assertion compares only two truth values.',
+    verdict: 'undecided',
     says: /returned 409/,
+  },
+  {
+    behavior: 'stores-refused',
+    workload: 'exact',
+    about: 'The same happens, and the assertion compares the status of the later read.',
+    verdict: 'violation',
+    says: /expected 404, but got 200/,
+  },
+  {
+    behavior: 'conflicts',
+    workload: 'tidy',
+    about:
+      'Every fifth order gets 409. The action asserts that it gets 200, and sends another request in `finally`.',
+    verdict: 'pass',
   },
   {
     behavior: 'plain',
@@ -686,6 +701,29 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     restarts: true,
     verdict: 'undecided',
     says: /with tenant: acme failed in a row/,
+  },
+  {
+    behavior: 'product-stays-locked',
+    workload: 'products',
+    about: 'The same happens to the orders of one product, which only a number in their path identifies.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /with products\/3 failed in a row/,
+  },
+  {
+    behavior: 'product-locks-briefly',
+    workload: 'products',
+    about: 'The same happens for only five seconds.',
+    restarts: true,
+    verdict: 'pass',
+  },
+  {
+    behavior: 'epoch-changes',
+    workload: 'cancellations',
+    about: 'After a restart, a request about an old order gets 409, and its path contains the word "cancel".',
+    restarts: true,
+    verdict: 'undecided',
+    says: /wrong epoch/,
   },
   rests(409),
   rests(429),

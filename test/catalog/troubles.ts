@@ -15,6 +15,7 @@ export interface Trouble {
 const CALM = { workload: 'register' } as const;
 const RESTARTS = { ...CALM, nemesis: 'kill:all', nemesisInterval: '3s', quorum: 'always' } as const;
 const EARLY_RESTART = { ...RESTARTS, time: '20s', onlyFaults: [0], with: { perKey: 5000 } } as const;
+const TRANSACTIONS = { ...RESTARTS, workload: 'list-append' } as const;
 const QUEUE = { ...RESTARTS, workload: 'queue', with: { promise: 'total', enqueue: 0.3 } } as const;
 const { lease, backoff, within } = QUEUE_PROMISES;
 const JOBS = { ...RESTARTS, workload: 'jobs', rate: 20, with: { lease, backoff, within } } as const;
@@ -94,6 +95,17 @@ export const TROUBLES: readonly Trouble[] = [
     CALM,
     /did not succeed|no answer/,
     'Shortly before the end of the load, writes begin to hang for good.',
+  ),
+  passes(
+    'primary-moves',
+    TRANSACTIONS,
+    'Only one node accepts transactions that write, and after a restart it is another one.',
+  ),
+  doubts(
+    'primary-is-gone',
+    TRANSACTIONS,
+    /txn did not succeed/,
+    'After a restart, every node accepts only the transactions that do not write.',
   ),
   passes('backups', CALM, 'Writes are refused for three of every four seconds.'),
   doubts('login-damaged', RESTARTS, /users is corrupt/, 'Opening one of the clients reports damaged data.'),

@@ -67,6 +67,13 @@ test.for<[string[], () => unknown, string]>([
   [['GET b 503', 'POST a 201'], fails, 'Inexcusable'],
   [['POST a 201', 'GET a 503'], () => assert.equal(503, 200), 'Error'],
   [['POST a 429'], fails, 'NotApplied'],
+  [['POST a 409', 'DELETE b 204'], () => assert.equal(409, 201), 'RoutineError'],
+  [['POST a 409', 'POST a 201'], () => assert.deepEqual([409, 201], [201, 201]), 'RoutineError'],
+  [['POST a 409', 'GET b 200'], () => assert.equal(409, 201), 'NotApplied'],
+  [['POST a 409', 'GET b 200'], () => Promise.reject(new Error('the status is 409')), 'NotApplied'],
+  [['POST a 409', 'POST a 201'], () => assert.ok(false), 'Inexcusable'],
+  [['POST a 409', 'POST a 201'], fails, 'Inexcusable'],
+  [['POST a 201', 'POST a 409 {"step":2}', 'GET a 200'], fails, 'Inexcusable'],
   [['POST a 201', 'POST a 409'], fails, 'Inexcusable'],
   [['POST a 409'], () => assert.equal(409, 201), 'NotApplied'],
   [['POST a 409'], () => assert.equal(undefined, 'paid'), 'NotApplied'],
@@ -80,6 +87,38 @@ test.for<[string[], () => unknown, string]>([
     ({ name }: Error) => name,
   );
   expect(outcome).toBe(expected);
+});
+
+test('a function that asserts only that its requests are accepted never accuses an application of its conflicts', async () => {
+  const response = fc.tuple(
+    fc.constantFrom('GET', 'POST', 'DELETE'),
+    fc.constantFrom('a', 'b'),
+    fc.constantFrom(200, ...ROUTINE_STATUSES),
+  );
+  const assertions = fc.constantFrom(
+    (statuses: number[]) => statuses.forEach((status) => assert.equal(status, 200)),
+    (statuses: number[]) => assert.ok(statuses.every((status) => status === 200)),
+    (statuses: number[]) => assert.deepEqual(new Set(statuses), new Set([200])),
+  );
+  await fc.assert(
+    fc.asyncProperty(
+      fc.array(response, { minLength: 1, maxLength: 4 }),
+      assertions,
+      async (all, assertion) => {
+        const check = () => assertion(all.map(([, , status]) => status));
+        const exchanges = () => {
+          const made = after(...all.map((one) => one.join(' ')));
+          for (const { message } of made.ended) made.inspected.add(message);
+          return made;
+        };
+        const ofAction = await resultOfAction(check, exchanges(), () => true).catch(
+          (error: Error) => error.name,
+        );
+        expect(ofAction).not.toBe('Violation');
+        expect(await evaluation({ check }, exchanges(), {} as InvariantContext).catch(() => true)).toBe(true);
+      },
+    ),
+  );
 });
 
 test('a write whose body is unknown is not taken for the retry of another one', async () => {
@@ -147,9 +186,17 @@ test.for([
 test('an invariant may expect a lock, but is not violated by one', async () => {
   await expect(evaluate(() => false, 'POST search 409')).rejects.toHaveProperty('name', 'NotApplied');
   await expect(evaluate(fails, 'POST orders 409')).rejects.toHaveProperty('name', 'NotApplied');
-  const knowing = after('POST orders 409');
-  knowing.inspected.add('POST orders 409');
-  expect(await evaluation({ check: fails }, knowing, {} as InvariantContext)).toHaveProperty('violated');
+  await expect(evaluate(() => assert.equal(412, 200), 'PUT a 412')).rejects.toHaveProperty(
+    'name',
+    'NotApplied',
+  );
+  const knowing = (...responses: readonly string[]) => {
+    const exchanges = after('POST orders 409', ...responses);
+    exchanges.inspected.add('POST orders 409');
+    return evaluation({ check: fails }, exchanges, {} as InvariantContext);
+  };
+  await expect(knowing()).rejects.toHaveProperty('name', 'Inexcusable');
+  expect(await knowing('GET orders 200')).toHaveProperty('violated');
   expect(await evaluate(() => true, 'POST search 423')).toBe(true);
   await expect(evaluate(() => false, 'POST search 423')).rejects.toHaveProperty('name', 'NotApplied');
 });

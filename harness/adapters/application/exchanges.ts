@@ -39,6 +39,8 @@ export interface EndedRequest extends Request {
   readonly message: string;
 }
 
+export type Conflict = EndedRequest & { readonly status: number };
+
 export const isRead = ({ method }: Pick<Request, 'method'>): boolean => /^(GET|HEAD|OPTIONS)$/i.test(method);
 const idOf = ({ method, target, body = '' }: Request): string => `${method} ${target} ${body}`.trimEnd();
 /** Returns a value that is equal for a request and its retry. A write with an unknown body is never known to be a retry. */
@@ -91,7 +93,7 @@ export class Exchanges {
   readonly inspected = new Set<string>();
   /** True if the function has returned, and has not found that its invariant is violated. */
   hasReturned = false;
-  /** The message of the function's failure, if Labrys attributed that failure to a conflict in the last response. */
+  /** The message of the function's failure, if Labrys attributed that failure to one of its {@link conflicts}. */
   dismissed: string | undefined;
   /** True if the body of a response may have been cut off without an error. */
   mayBeCutOff = false;
@@ -121,22 +123,9 @@ export class Exchanges {
     return this.#hasWritten || this.#accepted.size === 0 ? this.#refusal : undefined;
   }
 
-  /**
-   * A write that met a conflict whose status the function never looked at, so that it may have assumed that the write
-   * took effect. This excludes the last request, and a write to a place at which another one was accepted.
-   */
-  get overlookedConflict(): EndedRequest | undefined {
-    const placeOf = ({ method, target }: Request): string => `${method} ${target}`;
-    const accepted = new Set(this.ended.filter(({ status = 500 }) => !isRefusal(status)).map(placeOf));
-    return this.ended
-      .slice(0, -1)
-      .find(
-        (one) =>
-          !isRead(one) &&
-          ROUTINE_STATUSES.includes(one.status ?? 0) &&
-          !accepted.has(placeOf(one)) &&
-          !this.inspected.has(one.message),
-      );
+  /** The responses with a status that a healthy system returns from time to time, such as 409. */
+  get conflicts(): readonly Conflict[] {
+    return this.ended.filter((one): one is Conflict => ROUTINE_STATUSES.includes(one.status ?? 0));
   }
 
   /** Records a response. `answer` describes the request and the response for error messages. */

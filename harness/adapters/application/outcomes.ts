@@ -5,7 +5,14 @@ import { kindOfError, ROUTINE_STATUSES } from '../../support/error-kinds.ts';
 import { isMistake, isViolation } from '../../support/inspect-error.ts';
 import type { Evaluation } from '../../workload.ts';
 import type { NamedInvariant } from './definition.ts';
-import { isRefusal, StatusError, type Exchanges } from './exchanges.ts';
+import {
+  isRead,
+  isRefusal,
+  StatusError,
+  type Conflict,
+  type EndedRequest,
+  type Exchanges,
+} from './exchanges.ts';
 import { quote } from './services.ts';
 import type { InvariantContext } from './types.ts';
 
@@ -98,34 +105,65 @@ function shareNoField(actual: unknown, expected: unknown): boolean {
  */
 function objectsToLaterAnswer(error: unknown, exchanges: Exchanges): error is AssertionError {
   const { ended, failure, failedWrite, statuses } = exchanges;
-  const { status = 0, message = '' } = ended.at(-1) ?? {};
-  const words = message.slice(message.indexOf(` ${status}`)).split(/[\s"{}[\],:]+/);
+  const last = ended.at(-1);
   return (
     isFailedAssertion(error) &&
     failure !== undefined &&
     failedWrite === undefined &&
-    statuses.has(status) &&
-    ended.every((one) => !isRoutine(one.status ?? 0)) &&
+    last !== undefined &&
+    statuses.has(last.status ?? 0) &&
+    exchanges.conflicts.length === 0 &&
     typeof error.actual === typeof error.expected &&
-    (typeof error.actual === 'number' || typeof error.actual === 'string') &&
-    words.filter(Boolean).includes(String(error.actual))
+    contains(last, error.actual)
   );
 }
+
+/** Returns whether a number or a word is the status of a response, or occurs in its body. */
+const contains = ({ status, message }: EndedRequest, value: unknown): boolean =>
+  (typeof value === 'number' || (typeof value === 'string' && value !== '')) &&
+  message
+    .slice(message.indexOf(` ${status}`))
+    .split(/[\s"{}[\],:]+/)
+    .includes(String(value));
 
 const unparsable = (cause: unknown, { lastAnswers }: Exchanges): Error =>
   new Inexcusable(`it could not parse the response when ${lastAnswers.at(-1)}`, { cause });
 
 /**
- * Returns an error if a failed check may have relied on a request that was not carried out, because it has repeated the
- * request or has overlooked a conflict. That is no violation. But the check has received all of its data, so no fault
- * excuses it either.
+ * Returns the conflict that has evidently made a function fail. Either its error names the status, or the conflict was
+ * the last response and the function has not knowingly compared the data in it.
  */
-function doubtAbout(seen: string, { hasRetried, overlookedConflict }: Exchanges): Error | undefined {
-  if (hasRetried) return new Inexcusable(`after a repeated request, ${seen}`);
-  return (
-    overlookedConflict &&
-    new Inexcusable(`it ignored the status when ${overlookedConflict.message}, and then ${seen}`)
+function conflictBehind(error: unknown, exchanges: Exchanges): Conflict | undefined {
+  const names = (text: string, { status }: Conflict): boolean => new RegExp(`\\b${status}\\b`).test(text);
+  const isNamed = (conflict: Conflict): boolean =>
+    isFailedAssertion(error)
+      ? names(shown(error.actual), conflict) && !names(shown(error.expected), conflict)
+      : error instanceof Error && names(error.message, conflict);
+  return exchanges.conflicts.findLast(
+    (one) => isNamed(one) || (one === exchanges.ended.at(-1) && !looksPast(one, error, exchanges)),
   );
+}
+
+/** Returns whether a function was prepared for a conflict, and has failed a comparison of something else than its status. */
+const looksPast = (conflict: Conflict, error: unknown, exchanges: Exchanges): error is AssertionError =>
+  (exchanges.inspected.has(conflict.message) || exchanges.hasAccepted(conflict)) &&
+  isFailedAssertion(error) &&
+  comparesData(error, conflict.status);
+
+/**
+ * Returns an error if a failed check may have relied on a request that was not carried out, because it has repeated the
+ * request or has met a conflict. That is no violation. But the check has received all of its data, so no fault excuses
+ * it either. A conflict leaves no doubt only if the check has gone on to read some other data, and has compared that.
+ *
+ * @param seen describes how the check has failed
+ */
+function doubtAbout(seen: string, error: unknown, exchanges: Exchanges): Error | undefined {
+  if (exchanges.hasRetried) return new Inexcusable(`after a repeated request, ${seen}`);
+  const last = exchanges.ended.at(-1);
+  const conflict = exchanges.conflicts.findLast(
+    (one) => !(last && isRead(last) && looksPast(one, error, exchanges) && !contains(one, error.actual)),
+  );
+  return conflict && new Inexcusable(`${conflict.message}, which may be why ${seen}`);
 }
 
 /**
@@ -150,22 +188,21 @@ export async function resultOfAction(
   } catch (thrown) {
     const error = unwrapped(thrown);
     if (isNotApplied(error) || isViolation(error)) throw error;
-    const { failure, refusal, lastStatus, lastAnswers, damage } = exchanges;
+    const { failure, refusal, lastAnswers, damage } = exchanges;
     if (damage !== undefined && !isFailedAssertion(error)) throw damage;
     if (isAboutOtherData(error, exchanges) && failure !== undefined && exchanges.failedWrite === undefined)
       throw new Inexcusable(`after a failed read, an assertion failed: ${describeAssertion(error)}`);
     // The action lacked some data, or its request conflicted with another one, so its own error proves nothing.
     if (failure !== undefined && (isFailedAssertion(error) || isMistake(error)))
       throw failure instanceof StatusError ? refused(failure) : (failure as Error);
-    if (failure === undefined && isRoutine(lastStatus ?? 0))
+    const conflict = failure === undefined ? conflictBehind(error, exchanges) : undefined;
+    if (conflict !== undefined) {
       exchanges.dismissed = isFailedAssertion(error) ? describeAssertion(error) : quote(String(error));
+      throw refused(new StatusError(conflict.message, conflict.status));
+    }
     if (isFailedAssertion(error)) {
       const seen = [`an assertion failed: ${describeAssertion(error)}`, ...lastAnswers].join('; ');
-      if (lastStatus !== undefined && isRoutine(lastStatus))
-        throw comparesData(error, lastStatus)
-          ? new Inexcusable(`after a refusal, ${seen}`)
-          : refused(new StatusError(lastAnswers.at(-1) as string, lastStatus));
-      throw doubtAbout(seen, exchanges) ?? new Violation(seen);
+      throw doubtAbout(seen, error, exchanges) ?? new Violation(seen);
     }
     // An action that ignores the status is likely to stumble over the body of a refusal.
     if (refusal !== undefined) throw refused(refusal);
@@ -211,7 +248,7 @@ export async function evaluation(
   context: InvariantContext,
 ): Promise<Evaluation> {
   let problem: string;
-  let isAboutData = false;
+  let error: unknown;
   try {
     const answer: unknown = await exchanges.during(() => check(context));
     // A check that has forgotten an `await` must not count as successful before it has seen its data.
@@ -220,13 +257,8 @@ export async function evaluation(
       throw new TypeError(`it returned ${shown(answer)}, but it should return true or false, or use assert`);
     problem = answer === false ? 'the check returned false' : '';
   } catch (thrown) {
-    const error = unwrapped(thrown);
+    error = unwrapped(thrown);
     if (isViolation(error)) throw error;
-    // A check that has not looked at the status takes the body of a conflict for its data.
-    isAboutData =
-      isFailedAssertion(error) &&
-      comparesData(error, 409) &&
-      exchanges.inspected.has(exchanges.lastAnswers.at(-1) ?? '');
     if (objectsToLaterAnswer(error, exchanges))
       throw new Inexcusable(
         `after it had caught the error of a read, ${describeAssertion(error)}; ${exchanges.lastAnswers.at(-1)}`,
@@ -249,18 +281,19 @@ export async function evaluation(
   exchanges.hasReturned = problem === '';
   if (problem === '') return true;
   // Locks and conflicts are temporary, so they are inconclusive even for a search that is sent as a `POST`.
-  if (exchanges.lastStatus === 423 || (exchanges.lastStatus === 409 && !isAboutData)) {
+  const conflict = conflictBehind(error, exchanges);
+  if (conflict !== undefined) {
     exchanges.dismissed = problem;
-    throw new NotApplied(exchanges.lastAnswers.at(-1) as string);
+    throw new NotApplied(conflict.message);
   }
   const violated = [problem, ...exchanges.lastAnswers].join('; ');
-  const doubt = doubtAbout(violated, exchanges);
+  const doubt = doubtAbout(violated, error, exchanges);
   if (doubt) throw doubt;
   return { violated };
 }
 
 /**
- * A function that fails right after a conflict has probably stumbled over it, which proves nothing. This class withdraws
+ * A function that fails after a conflict has probably stumbled over it, which proves nothing. This class withdraws
  * that excuse if the same function has got the same response in another call without failing.
  */
 export class DismissedFailures {
@@ -269,8 +302,8 @@ export class DismissedFailures {
   /** Resolves like `outcome`, which is that of a call of the function `name`, unless an excuse has to be withdrawn. */
   check<T>(name: string, exchanges: Exchanges, outcome: Promise<T>): Promise<T> {
     return outcome.finally(() => {
-      const last = exchanges.ended.at(-1);
-      if (!last?.status || !isRoutine(last.status) || exchanges.failure !== undefined) return;
+      const last = exchanges.conflicts.at(-1);
+      if (last === undefined || exchanges.failure !== undefined) return;
       // The body may tell a conflict that the function expects from one that it does not.
       const id = `${name} ${last.status} ${kindOfError(last.message)}`;
       const seen = this.#seen.get(id) ?? {};

@@ -1,6 +1,6 @@
 /** Decides whether the refusal of an action is a proper answer, given what else has happened to the action's key. */
 import type { Key } from 'knossos-js';
-import { soundsLikeDamage } from '../../support/error-kinds.ts';
+import { soundsLikeDamage, soundsLikeDuplicate, soundsLikeTooLate } from '../../support/error-kinds.ts';
 import type { Probe } from '../../workload.ts';
 import { StatusError, type Exchanges } from './exchanges.ts';
 import { isNotApplied, isRoutine, Refused } from './outcomes.ts';
@@ -13,10 +13,6 @@ const IN_PROGRESS: readonly unknown[] = [409, 423, 425];
 const MISSING: readonly unknown[] = [404, 410];
 /** The statuses that object to the request itself, so that other calls on its key cannot be their reason. */
 const BAD_REQUEST: readonly unknown[] = [401, 405, 406, 407, 411, 413, 414, 415, 421, 426, 431];
-
-const SAYS_DUPLICATE =
-  /duplicate|already|exists|in.progress|idempoten|concurrent|\b(re)?used\b|taken|unique/i;
-const SAYS_TOO_LATE = /expire|too (late|old)|no longer|timed out|lapsed|closed|cancel|released|already/i;
 
 /** The other calls that a key has had, apart from the prerequisites of an action. */
 export interface OtherCalls {
@@ -34,7 +30,7 @@ export const isNormalRefusal = (
 ): boolean =>
   isRoutine(status) ||
   (hasRivals && !BAD_REQUEST.includes(status)) ||
-  (hasCopy && (MISSING.includes(status) || SAYS_DUPLICATE.test(message)));
+  (hasCopy && (MISSING.includes(status) || soundsLikeDuplicate(message)));
 
 /** Remembers the responses during the load, in order to judge those that old keys and sessions get at the end. */
 export class EarlierResponses {
@@ -92,6 +88,6 @@ export class EarlierResponses {
   /** Returns whether a refusal says that a key has expired, or is a conflict that no outage has caused. */
   #isProper(action: string, { status, message }: StatusError): boolean {
     if (status !== 409 && status !== 412) return status === 410;
-    return !this.#hasSeenOutage || this.#usual.has(`${action} ${status}`) || SAYS_TOO_LATE.test(message);
+    return !this.#hasSeenOutage || this.#usual.has(`${action} ${status}`) || soundsLikeTooLate(message);
   }
 }

@@ -31,9 +31,10 @@ export function reportRequests(
     if (node === undefined) return [];
     const failure = failureOf(request, isInvariant, ending);
     const pattern = patternOf(request);
-    const words = wordsOf(request);
-    const feature = words === '' || isInvariant ? undefined : `requests ${pattern} with ${words}`;
-    return [{ name: `${pattern} in “${name}”`, node, feature, failure }];
+    const features = isInvariant
+      ? []
+      : detailsOf(request, call.key).map((one) => `requests ${pattern} with ${one}`);
+    return [{ name: `${pattern} in “${name}”`, node, features, failure }];
   });
   call.noteDetails?.({ requests, isProperAnswer: ending === 'declared', usedServices });
 }
@@ -41,10 +42,21 @@ export function reportRequests(
 /** Matches the headers that say on whose behalf a request is made. Others may hold secrets, which must not be shown. */
 const AUDIENCE = /^(x-)?(tenant|org(anization)?|region|shard|locale|api-version)(-id)?$/;
 
-/** Returns the words that identify the feature that a request uses, without numbers and ids. */
-function wordsOf({ target, body, headers = new Headers() }: EndedRequest): string {
+/** Matches a name and a value with a digit in it, as in `products/7`, `tenant=t2` or `"shard":3`. */
+const NAMED_ID = /[a-z][\w-]*"?(?::\s*"?|[=/])([\w-]*\d[\w-]*)/gi;
+
+/**
+ * Returns what distinguishes a request from others with the same pattern: its words without any numbers, and each of its
+ * ids, except for the key of the call.
+ */
+function detailsOf({ target, body, headers = new Headers() }: EndedRequest, key: unknown): readonly string[] {
   const audience = [...headers].flatMap(([name, value]) => (AUDIENCE.test(name) ? `${name}: ${value} ` : []));
-  return kindOfError([...audience, /\?.*/s.exec(target)?.[0], body].join('').slice(0, MAX_FEATURE)).trim();
+  const [, path, query] = /^(?:\w+:\/\/)?[^/?]*([^?]*)(.*)/s.exec(target) ?? [];
+  const text = [...audience, query, body].join('').slice(0, MAX_FEATURE);
+  const ids = [...`${path?.slice(0, MAX_FEATURE)} ${text}`.matchAll(NAMED_ID)]
+    .filter(([, id]) => !id?.includes(String(key)))
+    .map(([named]) => named.replaceAll('"', ''));
+  return [...new Set([kindOfError(text).trim(), ...ids])].filter(Boolean);
 }
 
 /** Describes a request without its service, its query and the parts of its path that may be keys or ids. */

@@ -165,7 +165,13 @@ function api() {
     return [status, behavior === 'answers-null' && isBack(1000) ? null : row];
   }
 
-  return async (method, { token, tenant }, resource, key) => {
+  return async (method, { token, tenant }, resource, key, _, product) => {
+    if (
+      behavior.startsWith('product-') &&
+      product === '3' &&
+      isBack(behavior.endsWith('-briefly') ? 5000 : Infinity)
+    )
+      return [423, 'it is locked'];
     if (behavior === 'tenant-stays-locked' && isBack() && tenant === 'acme') return [423, 'it is locked'];
     const [, busy] = /^rests-(\d+)$/.exec(behavior) ?? [];
     if (busy && isBack(3000)) return [Number(busy), 'try again later'];

@@ -278,6 +278,46 @@ export default defineSystem({
       invariants: charged,
     }),
     application({
+      name: 'exact',
+      actions: {
+        async order(context) {
+          const { ok } = await order(context);
+          assert.equal((await find(context)).status, ok ? 200 : 404);
+        },
+      },
+      invariants: charged,
+    }),
+    application({
+      name: 'tidy',
+      actions: {
+        async order(context) {
+          try {
+            assert.equal((await order(context)).status, 200);
+          } finally {
+            await send('POST', 'logins')(context);
+          }
+        },
+      },
+      invariants: charged,
+    }),
+    application({
+      name: 'products',
+      actions: {
+        order: ({ key, node, fetch, random }) =>
+          fetch(`http://${node}/orders/${key}/products/${random.below(8)}`, { method: 'POST' }),
+      },
+      invariants: charged,
+    }),
+    application({
+      name: 'cancellations',
+      actions: {
+        order,
+        cancel: ({ key, node, fetch }) => fetch(`http://${node}/payments/${key}/cancel`, { method: 'POST' }),
+      },
+      after: { cancel: 'order' },
+      invariants: charged,
+    }),
+    application({
       name: 'queries',
       actions: { order },
       invariants: {

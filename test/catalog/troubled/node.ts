@@ -11,6 +11,8 @@ interface Request {
   readonly input: unknown;
 }
 
+type Step = readonly [f: 'r' | 'append', key: Key, element: number | null];
+
 /** How much longer a lease lasts if it is renewed. */
 const RENEWED_MS = 2000;
 
@@ -21,6 +23,7 @@ const NAMES = {
   register: ['read', 'write', 'cas'],
   jobs: ['add', 'cancel', 'take', 'finish'],
   queue: ['enqueue', 'dequeue'],
+  'list-append': ['txn'],
 };
 
 const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
@@ -63,6 +66,12 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       if (f === 'cas' && trouble === 'cas-cannot-write' && wasRestarted && value === (input as unknown[])[0])
         throw new NotApplied('unavailable');
       if (f === 'cas') return value === (input as unknown[])[0] && (put((input as unknown[])[1]), true);
+      if (f === 'txn')
+        return (input as Step[]).map(([step, list, element]) => {
+          const old = disk.get<number[]>(`key ${list}`) ?? [];
+          if (step === 'append') disk.set(`key ${list}`, [...old, element]);
+          return [step, list, step === 'r' ? old : element];
+        });
       if (f === 'enqueue') return put([...elements, input]);
       if (f === 'dequeue') return (put(elements.slice(1)), elements[0] ?? null);
       if (f === 'add' && trouble === 'some-run-twice' && (input as unknown[]).length > 1) addedAt = upMs();
@@ -173,6 +182,10 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       if (trouble === 'cancel-stays-dead' && wasRestarted && f === 'cancel') return false;
       if (trouble === 'stops-confirming' && wasRestarted && id === 'n3' && f === 'finish') return undefined;
       if (trouble === 'never-writes' && f !== 'read') throw new NotApplied('the store is read-only');
+      if (f === 'txn' && (request.input as Step[]).some(([step]) => step === 'append')) {
+        const isPrimary = wasRestarted ? id === 'n2' && trouble === 'primary-moves' : id === 'n1';
+        if (!isPrimary) throw new NotApplied('this node is read-only');
+      }
       if (isUnlucky && f === 'read') throw new Error('checksum mismatch');
       const isIdle = wasRestarted && id === 'n3' && trouble?.endsWith('-gives-up');
       if (f === 'take' && (isIdle || (trouble === 'standby' && id !== (wasRestarted ? 'n3' : 'n2'))))

@@ -2,6 +2,7 @@
 import { defineSystem, NotApplied, Violation, type Call, type ClientBinding } from 'labrys';
 import { kitClient, kitSystem } from 'labrys/kit/system';
 import jobs from 'labrys/workloads/jobs';
+import listAppend from 'labrys/workloads/list-append';
 import queue from 'labrys/workloads/queue';
 import register from 'labrys/workloads/register';
 import { requireAgreement } from '../../../docker/products/agreement.ts';
@@ -56,6 +57,7 @@ const store = kitSystem({
   clients: [
     strict(kitClient(register), ['read', 'write', 'cas']),
     kitClient(queue),
+    kitClient(listAppend),
     onNodes(
       withWorkers(strict(kitClient(jobs), ['add', 'cancel', 'take', 'finish']), (node) => node !== 'n1'),
     ),
