@@ -292,6 +292,19 @@ export class Nemesis {
     return this.#activeFaults.nodesAffectedBy(['kill']).has(node) || this.#mayExitLate(node);
   }
 
+  /** Returns whether a single fault has taken only this node down, and no other fault has been active since. */
+  hasOnlyTakenDown(node: string): boolean {
+    const [first, ...others] = this.#stack;
+    return (
+      first !== undefined &&
+      others.length + this.#injecting === 0 &&
+      takesDown(first.fault) &&
+      first.injection.nodes.every((name) => name === node) &&
+      this.#returning.notReady.every((name) => name === node) &&
+      this.healedAt.every((at) => at <= first.injectedAt)
+    );
+  }
+
   /** Returns whether a fault that has already been healed may still cause this node's process to exit. */
   #mayExitLate(node: string): boolean {
     return this.#mayBeExiting.has(node) || this.#request.time.now() < (this.#mayExitUntil.get(node) ?? 0);

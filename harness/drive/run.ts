@@ -2,6 +2,7 @@ import type { Operations } from 'knossos-js';
 import type { ClientBinding } from '../client.ts';
 import { EnvironmentError, NodeError } from '../errors.ts';
 import { errorLine } from '../support/inspect-error.ts';
+import { exitDescription } from '../support/last-output.ts';
 import type { Tolerated, Step } from '../fault.ts';
 import type { Phase } from '../record/plan.ts';
 import { seeded, type Random } from '../random.ts';
@@ -27,6 +28,7 @@ import { type Readiness, readySeconds, recover, repairOf, untilReady } from './r
 import type { DriveRequest, DriveSummary, RunStage } from './request.ts';
 import { generatorOf } from './source.ts';
 import { recordWrongData, verifyStoredData } from './stored-data.ts';
+import { endingOf, type NodeEnding } from './node-ending.ts';
 import { NodeMonitor } from './node-monitor.ts';
 import { collectReports } from './node-reports.ts';
 import { RecoveryCheck } from './recovery-check.ts';
@@ -100,6 +102,8 @@ export class RunDriver {
    * in nanoseconds.
    */
   readonly #overdue = new Map<string, number>();
+  /** The nodes that have exited during a restart for no apparent reason, and have not been ready since. */
+  readonly #failedStarts = new Map<string, NodeEnding>();
   #faultsEndedAt = 0;
   /** The time at which the nodes that had crashed were ready again. A crash counts as a fault until then. */
   #restartedAt = -Infinity;
@@ -468,9 +472,20 @@ export class RunDriver {
     try {
       if (!signal.aborted) await untilReady(this.#readiness, node, signal);
     } catch (error) {
-      if ((await node.state()) === 'running') this.#overdue.set(node.name, since);
+      const state = await node.state();
+      if (state === 'running') this.#overdue.set(node.name, since);
+      // A node may exit because it cannot reach another one, but only if another fault has interfered.
+      else if (state === 'dead' && this.#nemesis.hasOnlyTakenDown(node.name))
+        this.#failedStarts.set(node.name, await endingOf(node, this.#request));
       throw error;
     }
+    const failed = this.#failedStarts.get(node.name);
+    this.#failedStarts.delete(node.name);
+    if (failed)
+      this.#monitor.recordCrash(
+        { node: node.name, ...failed },
+        `${node.name} crashed${exitDescription(failed.exitStatus)} when it was first restarted`,
+      );
     // The node may have needed several attempts to start while its dependencies were down. Clear those restarts, so
     // that they are not reported as crashes.
     if (node.hasRestarted) await node.hasRestarted();
