@@ -9,7 +9,7 @@ import { annotationsNamed, type Annotation, type AnnotationNamed } from '../reco
 import { aftermathOf, isNoAnswer, kindOfError, soundsLikeDamage } from '../support/error-kinds.ts';
 import type { Plan } from '../record/plan.ts';
 import { disturbingFaults, recordedFaults, type RecordedFault } from '../record/recorded-faults.ts';
-import type { Unexplained } from '../record/result.ts';
+import type { ErrorGroup } from '../record/result.ts';
 import type { Finding } from './finding.ts';
 import { count, moment, plural } from './operation-phrases.ts';
 import { describeOverload, type Overload } from './overload.ts';
@@ -144,7 +144,7 @@ const MAX_MESSAGE = 200;
 const MAX_GROUPS = 10;
 
 /** Groups mishaps whose messages differ only in numbers and ids. Returns the ten largest groups, largest first. */
-export function groupsOf(mishaps: readonly Mishap[]): Unexplained[] {
+export function groupsOf(mishaps: readonly Mishap[]): ErrorGroup[] {
   const inOrder = mishaps.toSorted((a, b) => a.to - b.to);
   return [...Map.groupBy(inOrder, ({ message }) => kindOfError(message)).values()]
     .toSorted((a, b) => b.length - a.length)

@@ -7,15 +7,18 @@ import type { AnyWorkload } from '../workload.ts';
 import { countWithoutEvaluations } from './evaluations.ts';
 import { type Explanations, type Mishap } from './explanations.ts';
 
-/** The errors of a run's operations that count against the system. */
+/** The errors of a run's operations, apart from normal refusals. */
 export interface JudgedErrors {
   readonly unexplained: readonly Mishap[];
   /** The errors that a client threw as a `Violation`, except those that a fault that damages files explains. */
   readonly violations: readonly Mishap[];
+  /** The errors that a fault or a declaration explains, if {@link ErrorOptions.keepsExplained} is set. */
+  readonly explained: readonly Mishap[];
 }
 
 export interface ErrorOptions extends Partial<Pick<AnyWorkload, 'ignoreLateAnswers' | 'callbacks'>> {
   readonly deadlineMs: number;
+  readonly keepsExplained?: boolean | undefined;
 }
 
 /** How long a node may still report errors after it has first served an operation, in nanoseconds. */
@@ -39,7 +42,7 @@ export function judgeErrors(
   history: History,
   annotations: readonly Annotation[],
   explanations: Explanations,
-  { deadlineMs, ignoreLateAnswers = [], callbacks }: ErrorOptions,
+  { deadlineMs, ignoreLateAnswers = [], callbacks, keepsExplained }: ErrorOptions,
 ): JudgedErrors {
   const { length, outcome, callTime, returnTime, names, f, nodes, node, errors, error } = history;
   const phases = annotationsNamed(annotations, 'phase');
@@ -59,6 +62,7 @@ export function judgeErrors(
   // Labrys waits for late answers until the final phase begins.
   const waitedUntil = phases.find(({ what }) => what === 'final' || what === 'end')?.time ?? -Infinity;
   const found = { unexplained: [] as Mishap[], violations: [] as Mishap[], slow: [] as Mishap[] };
+  const explained: Mishap[] = [];
   for (let id = 0; id < length; id++) {
     if (outcome[id] === OK) continue;
     const [what, index] = [names[f[id] as number] as string, error[id] as number];
@@ -75,7 +79,10 @@ export function judgeErrors(
     const isRefusal =
       outcome[id] === FAIL ? !isTimeout[index] && !unexpected.has(message) : routine.has(message);
     if (!isDamage[index] && (isRefusal || isStartingUp(id) || to >= stop)) continue;
-    if (explanations.explains(mishap)) continue;
+    if (explanations.explains(mishap)) {
+      if (keepsExplained) explained.push(mishap);
+      continue;
+    }
     const deadlineNs = deadlineMs * 1e6;
     const awaitedNs = ignoreLateAnswers.includes(what)
       ? deadlineNs
@@ -106,7 +113,7 @@ export function judgeErrors(
   const areRare =
     slow.length <=
     Math.max(MAX_SLOW.operations, MAX_SLOW.share * countWithoutEvaluations(history, annotations));
-  return { unexplained: areRare ? unexplained : [...unexplained, ...slow], violations };
+  return { unexplained: areRare ? unexplained : [...unexplained, ...slow], violations, explained };
 }
 
 /**

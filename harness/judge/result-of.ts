@@ -42,6 +42,7 @@ export function resultOf(judged: ResultInput): Result {
   // system.
   const found = cutShort?.faultyClient ? [] : judged.checks;
   const unexplained = [...(statistics.judgedErrors?.unexplained ?? []), ...(properties?.unexplained ?? [])];
+  const explained = statistics.judgedErrors?.explained ?? [];
   const evidence = [
     ...statisticsProblems,
     ...starvationFindings(
@@ -112,6 +113,7 @@ export function resultOf(judged: ResultInput): Result {
     evidence: evidence.map(({ what, required, seen, enough }) => ({ what, required, seen, enough })),
     ...(statistics.errors.length > 0 && { errors: statistics.errors }),
     ...(unexplained.length > 0 && { unexplained: groupsOf(unexplained) }),
+    ...(explained.length > 0 && { explained: groupsOf(explained) }),
     ...(statistics.lastOutput && { lastOutput: statistics.lastOutput }),
     ...(statistics.versions && { versions: statistics.versions }),
     metrics: { ...statistics.metrics, checkMs },

@@ -156,6 +156,7 @@ export function statistics<Options>(
       deadlineMs,
       ignoreLateAnswers: workload.ignoreLateAnswers,
       callbacks: workload.callbacks,
+      keepsExplained: requires.hasProperties,
     }),
     health: healthOf(history, annotations, found.faults, {
       nodes,

@@ -208,8 +208,8 @@ export const EvidenceLine = record({
 });
 export type EvidenceLine = TypeOf<typeof EvidenceLine>;
 
-/** A group of errors for which the run has no explanation. Their messages differ only in numbers and ids. */
-export const Unexplained = record({
+/** A group of errors whose messages differ only in numbers and ids. */
+export const ErrorGroup = record({
   /** The message of the first error. */
   message: string,
   count: fromZero,
@@ -219,7 +219,7 @@ export const Unexplained = record({
   /** The time of the first error, in seconds since the run began. */
   first: number,
 });
-export type Unexplained = TypeOf<typeof Unexplained>;
+export type ErrorGroup = TypeOf<typeof ErrorGroup>;
 
 export const Metrics = record({
   operations: fromZero,
@@ -327,7 +327,12 @@ export const Result = record({
    * The errors that neither a fault nor a declaration of the system explains. The list has the ten largest groups,
    * largest first. This field is absent if there are none.
    */
-  unexplained: v.optional(list(Unexplained)),
+  unexplained: v.optional(list(ErrorGroup)),
+  /**
+   * In a test of an application, the errors that a fault or a declaration explains, grouped in the same way. Labrys does
+   * not know how a fault causes an error, so a bug may be among them.
+   */
+  explained: v.optional(list(ErrorGroup)),
   /**
    * The nodes and client programs that exited unexpectedly or failed in some other way. The list has the first failure
    * of each kind, and at most three entries.

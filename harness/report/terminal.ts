@@ -1,7 +1,7 @@
 import { styleText } from 'node:util';
 import { escapeControls } from 'knossos-js/results';
 import type { Plan } from '../record/plan.ts';
-import { PROPERTIES, type Result } from '../record/result.ts';
+import { PROPERTIES, type ErrorGroup, type Result } from '../record/result.ts';
 import { leaves } from '../record/leaves.ts';
 import { isolationAnomalies } from './anomaly-names.ts';
 import { consistencyModels } from './consistency/models.ts';
@@ -89,6 +89,7 @@ export function verdictPart(plan: Plan, result: Result, options: BlockOptions): 
     story(result, paint, width),
     properties(result, paint, width),
     checkLines(plan, result, paint, width),
+    explainedErrors(result, paint, width),
   ];
   return blocks
     .filter((lines) => lines.length > 0)
@@ -417,6 +418,9 @@ function jobsLine({ checks }: Result): string[] {
   ];
 }
 
+const describeGroup = ({ count, operations, message }: ErrorGroup): string =>
+  `${formatCount(count)} × ${operations.join(', ')}: ${message}`;
+
 /**
  * Lists the run's errors. They are omitted if the test could not run, because the verdict sentence then contains the
  * error.
@@ -425,8 +429,17 @@ function errorLines({ verdict, errors = [], unexplained = [] }: Result, paint: P
   if (verdict === 'could-not-run') return [];
   const others = unexplained
     .filter(({ message }) => !errors.some((line) => line.includes(message)))
-    .map(({ count, operations, message }) => `${formatCount(count)} × ${operations.join(', ')}: ${message}`);
+    .map(describeGroup);
   return [...errors, ...others].map((line) => `  ${paint('yellow', '!')} ${escapeControls(line)}`);
+}
+
+/** Lists the errors that did not prevent a pass, because only their author can tell whether they are harmless. */
+function explainedErrors({ verdict, explained }: Result, paint: Paint, width: number): string[] {
+  if (verdict !== 'pass' || explained === undefined) return [];
+  return [
+    'Errors that were expected, or were attributed to a nearby fault:',
+    ...explained.map((group) => `  ${truncate(escapeControls(describeGroup(group)), 2 * width)}`),
+  ].map((line) => `  ${paint('dim', line)}`);
 }
 
 /**

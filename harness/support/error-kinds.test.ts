@@ -3,6 +3,7 @@ import { soundsLikeDamage } from './error-kinds.ts';
 
 test.for<[string, boolean]>([
   ['POST api/orders/k9 returned 500 the index is corrupt', true],
+  ['Bad table magic number in 000012.sst', true],
   ['POST api/checksum/k9 returned 500 {"error":"connect ECONNREFUSED"}', false],
   [`${'x'.repeat(3000)}: the index is corrupt`, true],
   ["Table 't' is marked as crashed and should be repaired", true],

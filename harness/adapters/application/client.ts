@@ -2,6 +2,7 @@ import type { Key } from 'knossos-js';
 import type { Call, RunningSystem, StartedWorkload } from '../../client.ts';
 import { EnvironmentError, Inexcusable, NotApplied } from '../../errors.ts';
 import { seeded, type Random } from '../../random.ts';
+import { soundsLikeMissing } from '../../support/error-kinds.ts';
 import { isViolation } from '../../support/inspect-error.ts';
 import { deadline } from '../../time.ts';
 import type { Evaluation, Probe } from '../../workload.ts';
@@ -152,7 +153,8 @@ export async function startApplication(
         if (error instanceof Refused) replicas.count(routes.chosen, 'refused');
         responses.add(action, key, exchanges);
         const { status = 0, message = '' } = (error instanceof Refused && exchanges.refusal) || {};
-        if (prerequisites.length > 0 && status === 404 && !exchanges.hasPolled && !isNormal(status, message))
+        const isMissing = status === 404 || (status !== 410 && soundsLikeMissing(message));
+        if (prerequisites.length > 0 && isMissing && !exchanges.hasPolled && !isNormal(status, message))
           throw new Inexcusable(`after ${prerequisites.at(-1)} had succeeded, ${message}`);
         throw error;
       }

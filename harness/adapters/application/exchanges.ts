@@ -28,6 +28,8 @@ export interface Request {
   redirectedTo?: string | undefined;
   /** True if a response had the header `Retry-After`, or redirected the request to a page about an outage. */
   isPostponed?: boolean;
+  /** True if the response had a successful status, but its body reported an error, as in GraphQL. */
+  hasErrorInBody?: boolean;
 }
 
 /** A request that has ended, either with a response or with an error. */
@@ -123,9 +125,11 @@ export class Exchanges {
     return this.#hasWritten || this.#accepted.size === 0 ? this.#refusal : undefined;
   }
 
-  /** The responses with a status that a healthy system returns from time to time, such as 409. */
+  /** The responses that have a status such as 409, or an error in their body. A function may be prepared for them. */
   get conflicts(): readonly Conflict[] {
-    return this.ended.filter((one): one is Conflict => ROUTINE_STATUSES.includes(one.status ?? 0));
+    return this.ended.filter(
+      (one): one is Conflict => one.hasErrorInBody || ROUTINE_STATUSES.includes(one.status ?? 0),
+    );
   }
 
   /** Records a response. `answer` describes the request and the response for error messages. */
@@ -139,11 +143,11 @@ export class Exchanges {
       this.statuses.add(status);
       if (this.#unanswered.delete(id)) this.hasRetried = true;
     }
-    if (isRead(request) && status >= 400 && soundsLikeDamage(answer))
+    if ((request.hasErrorInBody || (isRead(request) && status >= 400)) && soundsLikeDamage(answer))
       this.damage ??= new StatusError(answer, status);
     this.hasPolled ||= isRead(request) && (this.#accepted.has(id) || this.#refused.has(id));
-    if (!isRefusal(status)) this.#accepted.add(id);
-    else if (!ROUTINE_STATUSES.includes(status)) this.#refused.add(id);
+    if (!isRefusal(status) && !request.hasErrorInBody) this.#accepted.add(id);
+    else if (isRefusal(status) && !ROUTINE_STATUSES.includes(status)) this.#refused.add(id);
     if (isRead(request) && this.#hasWritten) return;
     this.#refusal = this.#accepted.has(id) ? undefined : new StatusError(answer, status);
     if (isRead(request)) return;

@@ -1,7 +1,7 @@
 /** Decides what one call of an action or an invariant means, from how it ended and from the responses that it got. */
 import { inspect, stripVTControlCharacters } from 'node:util';
 import { ExpectedError, Inexcusable, NotApplied, RoutineError, Violation } from '../../errors.ts';
-import { kindOfError, ROUTINE_STATUSES } from '../../support/error-kinds.ts';
+import { kindOfError, ROUTINE_STATUSES, soundsLikeMissing } from '../../support/error-kinds.ts';
 import { isMistake, isViolation } from '../../support/inspect-error.ts';
 import type { Evaluation } from '../../workload.ts';
 import type { NamedInvariant } from './definition.ts';
@@ -29,10 +29,6 @@ export const isRoutine = (status: number): boolean => ROUTINE_STATUSES.includes(
 const isGarbage = (error: unknown, { lastStatus, mayBeCutOff, failure }: Exchanges): boolean =>
   error instanceof SyntaxError && lastStatus !== undefined && !mayBeCutOff && failure === undefined;
 
-/** Matches the words with which a successful response, as in GraphQL, says what a 404 says elsewhere. */
-const MISSING =
-  /(?<!\b(host|server|leader|primary)[ _])\bnot[ _]found\b|\bno such (?!host)|\bdoes(n't| not) exist/i;
-
 /**
  * Returns whether a function whose requests were all answered has thrown an error of its own about missing or wrong
  * data. Only an assertion is a violation, but no fault excuses such an error.
@@ -44,7 +40,7 @@ const hasSeenWrongData = (error: unknown, { lastStatus, lastAnswers, failure }: 
   (lastStatus === 404 ||
     lastStatus === 410 ||
     isFailedAssertion(error.cause) ||
-    (lastStatus === 200 && [error.message, lastAnswers.at(-1) ?? ''].some((text) => MISSING.test(text)))) &&
+    (lastStatus === 200 && [error.message, lastAnswers.at(-1) ?? ''].some(soundsLikeMissing))) &&
   !isNotApplied(error) &&
   !isMistake(error);
 
@@ -134,7 +130,8 @@ const unparsable = (cause: unknown, { lastAnswers }: Exchanges): Error =>
  * the last response and the function has not knowingly compared the data in it.
  */
 function conflictBehind(error: unknown, exchanges: Exchanges): Conflict | undefined {
-  const names = (text: string, { status }: Conflict): boolean => new RegExp(`\\b${status}\\b`).test(text);
+  const names = (text: string, { status }: Conflict): boolean =>
+    isRoutine(status) && new RegExp(`\\b${status}\\b`).test(text);
   const isNamed = (conflict: Conflict): boolean =>
     isFailedAssertion(error)
       ? names(shown(error.actual), conflict) && !names(shown(error.expected), conflict)
@@ -265,6 +262,7 @@ export async function evaluation(
       );
     if (isFailedAssertion(error)) problem = describeAssertion(error);
     else if (exchanges.failure !== undefined) problem = '';
+    else if (conflictBehind(error, exchanges)) problem = quote(String(error));
     // A fault may cut off a body, but it does not excuse a check that parses a page such as "not found" as its data.
     else if (error instanceof SyntaxError && isRefusal(exchanges.lastStatus ?? 0))
       throw new Inexcusable(`it ignored the status when ${exchanges.lastAnswers.at(-1)}`, { cause: error });
@@ -284,7 +282,7 @@ export async function evaluation(
   const conflict = conflictBehind(error, exchanges);
   if (conflict !== undefined) {
     exchanges.dismissed = problem;
-    throw new NotApplied(conflict.message);
+    throw new (isRoutine(conflict.status) ? NotApplied : ExpectedError)(conflict.message);
   }
   const violated = [problem, ...exchanges.lastAnswers].join('; ');
   const doubt = doubtAbout(violated, error, exchanges);
@@ -312,7 +310,7 @@ export class DismissedFailures {
       const failure = (seen.failure ??= exchanges.dismissed);
       if (!seen.isTolerated || failure === undefined) return;
       seen.failure = undefined;
-      throw new Inexcusable(`${failure}, after a status ${last.status} that it normally accepts`);
+      throw new Inexcusable(`${failure}, after a response that it normally accepts: ${last.message}`);
     });
   }
 }

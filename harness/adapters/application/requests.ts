@@ -76,7 +76,7 @@ function failureOf(
   if (status === undefined) return { kind: isCanceled ? 'refusal' : 'error', message };
   if (status >= 500) return { kind: 'error', message };
   if (ending === 'declared') return undefined;
-  if (status < 400) {
+  if (status < 400 && !request.hasErrorInBody) {
     if (redirectedTo === undefined) return undefined;
     const detour = withoutIds(redirectedTo);
     return { kind: 'refusal', message: `${method} ${target} was redirected to ${redirectedTo}`, detour };

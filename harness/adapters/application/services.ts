@@ -1,6 +1,6 @@
 import type { Service } from '../../runtime.ts';
 import type { Random } from '../../random.ts';
-import { passageAboutDamage, ROUTINE_STATUSES } from '../../support/error-kinds.ts';
+import { passageAboutDamage, ROUTINE_STATUSES, soundsLikeMissing } from '../../support/error-kinds.ts';
 import { Exchanges, isRead, StatusError, unobserved, type Request as Sent } from './exchanges.ts';
 import type { Services } from './types.ts';
 
@@ -31,6 +31,17 @@ const MAX_REDIRECTS = 20;
 const TOO_MANY_REQUESTS = 429;
 /** Matches the paths of the pages to which an application sends its users while it cannot serve them. */
 const OUTAGE_PAGE = /^(\/[a-z]*)?\/(maintenance|(service-)?unavailable|offline)(\.html?|\/)?$/i;
+
+/** Returns whether a body reports an error in the manner of GraphQL or JSON-RPC, or with `ok` or `success` set to false. */
+function reportsError(body: ArrayBuffer): boolean {
+  if (body.byteLength > MAX_ERROR_PAGE) return false;
+  try {
+    const { errors, jsonrpc, error, ok, success } = JSON.parse(Buffer.from(body).toString());
+    return Boolean(errors?.[0]?.message ?? (jsonrpc && error)) || ok === false || success === false;
+  } catch {
+    return false;
+  }
+}
 
 type Origin = Pick<Response, 'url' | 'redirected'>;
 
@@ -213,6 +224,7 @@ export function servicesFor(
       exchanges.failed(request, error);
       throw error;
     }
+    request.hasErrorInBody = status < 300 && reportsError(body) && !soundsLikeMissing(text);
     exchanges.answered(
       request,
       request.isPostponed && !ROUTINE_STATUSES.includes(status) ? TOO_MANY_REQUESTS : status,

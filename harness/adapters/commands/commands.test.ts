@@ -66,6 +66,8 @@ test.for<[string, boolean]>([
   ['echo "placing an order"; exit 1', false],
   [`${REFUSED}; exit 1`, false],
   ['echo "the request timed out"; exit 1', false],
+  ['echo "k7 was charged twice after a timeout"; exit 1', true],
+  ['echo "the connection was refused twice: ECONNREFUSED"; exit 1', false],
   ['echo "ERROR 409: Conflict."; exit 1', false],
   [`printf '  File "a.py", line 3\\n    assert get(timeout=5) == 7\\nAssertionError\\n'; exit 1`, true],
   [`printf '  File "a.py", line 3\\n    assert get() == 7\\nTimeoutError\\n'; exit 1`, false],

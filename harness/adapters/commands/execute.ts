@@ -182,6 +182,9 @@ function lastMessage(lines: readonly string[]): readonly string[] {
 const FAILED_ASSERTION =
   /\bassertion\b.*\bfailed\b|\b(wrong|incorrect|mismatch|differs?|should be|instead of)\b(?<!went wrong)|\bexpected\b.*\b(got|found|but)\b/i;
 
+/** Matches reports of wrong data that may also mention a failed request, as in `k7 was charged twice after a timeout`. */
+const WRONG_OUTCOME = /\b(twice|more than once|duplicated|mismatch|differs?)\b/i;
+
 /** Matches the line after which Python or Node quotes a line of the program, whose words say nothing about the error. */
 const BEFORE_SOURCE = /^\s*File ".*", line \d+|^(file:\/\/)?\/\S+:\d+$/;
 
@@ -199,11 +202,13 @@ export function reportsProblem(
   printsErrors = false,
 ): boolean {
   const lines = lastWords.flatMap((words) => words.filter((_, i) => !BEFORE_SOURCE.test(words[i - 1] ?? '')));
-  if (lines.some((line) => MISSING.test(searchedPartOf(line))) && !lines.some(isUnreachable)) return true;
+  const searched = lines.map(searchedPartOf);
+  if (searched.some((line) => MISSING.test(line)) && !lines.some(isUnreachable)) return true;
   return (
     (code === 1 || lines.some((line) => FAILED_ASSERTION.test(line.slice(0, 1000)))) &&
     (printsErrors || !lines.every(isUsual)) &&
-    !lines.some((line) => isUnreachable(line) || FAILED_REQUEST.test(searchedPartOf(line)))
+    !lines.some(isUnreachable) &&
+    (searched.some((line) => WRONG_OUTCOME.test(line)) || !searched.some((line) => FAILED_REQUEST.test(line)))
   );
 }
 

@@ -1,6 +1,15 @@
 // A small shop. The node `db` stores the orders for the API servers. Larger tests add a worker, which reports to the
 // database, and a mailer, which talks to nobody. See ../applications.ts for the behaviors that can be switched on.
-import { closeSync, fsyncSync, openSync, readFileSync, writeSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  fsyncSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from 'node:fs';
 import { createServer, get } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -32,6 +41,12 @@ function database() {
   const lines = readFileSync(`${data}/journal`, 'utf8').split('\n').slice(0, -1);
   const rows = new Map(lines.map((line) => JSON.parse(line)));
   if (crash === 'once' && rows.size === 0) setTimeout(() => process.exit(1), 3000);
+  const lock = `${data}/lock`;
+  if (behavior === 'trips-over-lock' && existsSync(lock)) {
+    rmSync(lock);
+    throw new Error('the lock file is stale');
+  }
+  writeFileSync(lock, '');
   const put = (key, row) => {
     writeSync(journal, `${JSON.stringify([key, row])}\n`);
     fsyncSync(journal);
@@ -192,6 +207,13 @@ function api() {
       if (status === 200 && !(behavior === 'denies-orders' && isBack(1000))) return [200, { data: key }];
       return [200, { errors: [{ message: status ? 'Order not found' : 'Unexpected error' }] }];
     }
+    if (resource === 'mutations') {
+      const [, row] = await ask('insert', key).catch(() => []);
+      if (!row) return [200, { data: null, errors: [{ message: 'Unexpected error' }] }];
+      return [200, { data: behavior === 'renumbers' && isBack(1000) ? { charges: 2 } : row }];
+    }
+    if (resource === 'payments' && behavior === 'payments-deny-orders' && isBack(1000))
+      return [422, 'the order does not exist'];
     if (resource === 'checkouts')
       return behavior === 'vouchers-stay-refused' && isBack() && key.endsWith('?voucher')
         ? [409, 'not now']

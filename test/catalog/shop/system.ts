@@ -334,6 +334,26 @@ export default defineSystem({
       },
     }),
     application({
+      name: 'mutations',
+      actions: {
+        order: send('POST', 'mutations'),
+        async inspect(context) {
+          const { data } = (await (await send('POST', 'mutations')(context)).json()) as { data: Row | null };
+          assert.equal(data?.charges, 1);
+        },
+      },
+      invariants: {
+        'a confirmed order can be found': {
+          forEachKey: true,
+          async always(context) {
+            if (!context.acknowledged) return;
+            const { data } = (await (await send('POST', 'queries')(context)).json()) as { data?: string };
+            assert.equal(data, context.key);
+          },
+        },
+      },
+    }),
+    application({
       name: 'readback',
       actions: { order: async (context) => (await order(context), await find(context)) },
       invariants: charged,
