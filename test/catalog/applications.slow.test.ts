@@ -8,7 +8,7 @@ import { APPLICATION_ROWS, RESTARTS, SHOP } from './applications.ts';
 
 const seed = Number(process.env['LABRYS_CATALOG_SEED'] ?? 1);
 
-test.for(APPLICATION_ROWS)('$behavior $workload: $verdict', async (row) => {
+test.for(APPLICATION_ROWS)('$behavior is $verdict: $about', async (row) => {
   const { behavior, workload = 'orders', availability, restarts, crashes, verdict, says = /./ } = row;
   const load = { runtime: 'sim', time: restarts ? '6s' : '4s', rate: 15, clients: 4, seed } as const;
   const options = parseOptions({

@@ -703,6 +703,33 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     verdict: 'pass',
   },
   {
+    behavior: 'limits-in-words',
+    about: 'The same happens without that header, but the response speaks of a rate limit.',
+    verdict: 'pass',
+  },
+  {
+    behavior: 'blames-dependency',
+    about: 'While the database is down, requests get 424.',
+    restarts: true,
+    verdict: 'pass',
+  },
+  {
+    behavior: 'has-waiting-room',
+    about:
+      'Just after a restart, orders are redirected to a waiting room that returns 200, and are not stored.',
+    restarts: true,
+    verdict: 'pass',
+  },
+  {
+    behavior: 'unbalanced',
+    workload: 'audits',
+    about:
+      'Just after a restart, the read of an audit returns `{"ok":false}`, which is its data and not an outage.',
+    restarts: true,
+    verdict: 'violation',
+    says: /the books balance/,
+  },
+  {
     behavior: 'closes-briefly',
     workload: 'totals',
     about: 'Just after a restart, reads and writes are redirected to a maintenance page.',
@@ -888,6 +915,13 @@ done`,
     scripts: { finally_found: `curl -sf ${FIRST} | grep -q number || { echo 'it is missing'; exit 1; }` },
     verdict: 'undecided',
     says: /should be that error/,
+  },
+  {
+    behavior: 'plain',
+    about: 'A final check always gets 429 from `curl -sf`, which prints nothing.',
+    scripts: { finally_found: 'curl -sf "http://$LABRYS_ADDRESS/offers"' },
+    verdict: 'undecided',
+    says: /exit code 22.*should be that error/,
   },
   {
     behavior: 'one-is-locked',

@@ -13,7 +13,7 @@ import { Exchanges } from './exchanges.ts';
 import { EVERY_REPLICA } from './generators.ts';
 import { DismissedFailures, evaluation, isNotApplied, Refused, resultOfAction } from './outcomes.ts';
 import { EarlierResponses, isNormalRefusal, type OtherCalls } from './refusals.ts';
-import { reportRequests, type FunctionEnding } from './requests.ts';
+import { reportRequests, UsualRedirects, type FunctionEnding } from './requests.ts';
 import { quote, Routes, servicesFor, UsedServices } from './services.ts';
 
 const SETUP_MS = 120_000;
@@ -78,6 +78,7 @@ export async function startApplication(
   const successes = new Map<string, number>();
   const oldSessions = new Map<string, OldSession | undefined>();
   const replicasOf = new Map(Object.keys(definition.actions).map((name) => [name, new Replicas()]));
+  const redirectsOf = new Map(Object.keys(definition.actions).map((name) => [name, new UsualRedirects()]));
 
   /** Returns whether other actions than this one and its prerequisites have been called on a key. */
   const hasRivals = (action: string, key: Key): boolean => {
@@ -135,6 +136,7 @@ export async function startApplication(
         exchanges,
         resultOfAction(() => definition.actions[action]?.(context), exchanges, isNormal),
       );
+      if (!probe) redirectsOf.get(action)?.check(exchanges.ended);
       report('succeeded');
       end('ok', result);
       if (probe) return { result };

@@ -26,7 +26,7 @@ export interface Request {
   node?: string | undefined;
   /** The path to which the request was first redirected, if that differs from its own. */
   redirectedTo?: string | undefined;
-  /** True if a response had the header `Retry-After`, or redirected the request to a page about an outage. */
+  /** True if a response had the header `Retry-After`, spoke of a rate limit, or redirected the request to a page about an outage. */
   isPostponed?: boolean;
   /** True if the response had a successful status, but its body reported an error, as in GraphQL. */
   hasErrorInBody?: boolean;
@@ -54,7 +54,7 @@ const identityOf = (request: Request): string | symbol =>
  * a lock can be the final answer, but for a read it cannot.
  */
 const isNoAnswer = (request: Request, status: number): boolean =>
-  status >= 500 || [408, 425, 429].includes(status) || (isRead(request) && [409, 423].includes(status));
+  status >= 500 || [408, 424, 425, 429].includes(status) || (isRead(request) && [409, 423].includes(status));
 
 /** Returns whether a status means that the request was not carried out. The three redirects ask to send it elsewhere. */
 export const isRefusal = (status: number): boolean => status >= 400 || [301, 307, 308].includes(status);
@@ -152,8 +152,9 @@ export class Exchanges {
     this.#refusal = this.#accepted.has(id) ? undefined : new StatusError(answer, status);
     if (isRead(request)) return;
     this.#hasWritten = true;
-    // A proxy responds with 408 or 499 when it stops waiting, whether or not the service goes on with the request.
-    this.mayHaveWritten ||= !isRefusal(status) || status === 408 || status >= 499;
+    // A proxy responds with 408 or 499 when it stops waiting, whether or not the service goes on with the request. A
+    // service responds with 424 when it has lost the response of another one.
+    this.mayHaveWritten ||= !isRefusal(status) || status === 408 || status === 424 || status >= 499;
   }
 
   /** Returns whether an identical request has been accepted. */

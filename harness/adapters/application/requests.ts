@@ -3,6 +3,7 @@
  * otherwise hide an application that has not recovered.
  */
 import type { AdapterCall, AttemptFailure, CallDetails } from '../../client.ts';
+import { RoutineError } from '../../errors.ts';
 import { kindOfError } from '../../support/error-kinds.ts';
 import { isRead, type EndedRequest } from './exchanges.ts';
 import { isRoutine } from './outcomes.ts';
@@ -85,4 +86,29 @@ function failureOf(
   if (isInvariant && (status === 404 || status === 410)) return undefined;
   const isConflict = isRoutine(status) && status !== 429 && !isRead(request) && ending === 'succeeded';
   return { kind: 'refusal', message, ...(isConflict && { detour: 'conflict' }) };
+}
+
+/** The usual destinations of an action's redirects are learned from this many calls. */
+const FIRST_CALLS = 10;
+/** If these calls lead to this many different pages, any other page is usual too. */
+const MAX_PAGES = 5;
+
+/**
+ * Remembers the pages to which the writes of one action are usually redirected. A redirect to such a page acknowledges
+ * the write. Any other page may be a login form or a waiting room.
+ */
+export class UsualRedirects {
+  readonly #pages = new Set<string>();
+  #calls = 0;
+
+  /** Throws an error that leaves the outcome of a call unknown if one of its writes has led to an unusual page. */
+  check(ended: readonly EndedRequest[]): void {
+    const isLearning = this.#calls++ < FIRST_CALLS;
+    for (const { redirectedTo, message, ...request } of ended) {
+      if (redirectedTo === undefined || isRead(request)) continue;
+      const page = withoutIds(redirectedTo);
+      if (isLearning) this.#pages.add(page);
+      else if (this.#pages.size < MAX_PAGES && !this.#pages.has(page)) throw new RoutineError(message);
+    }
+  }
 }

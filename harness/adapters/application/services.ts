@@ -1,6 +1,11 @@
 import type { Service } from '../../runtime.ts';
 import type { Random } from '../../random.ts';
-import { passageAboutDamage, ROUTINE_STATUSES, soundsLikeMissing } from '../../support/error-kinds.ts';
+import {
+  passageAboutDamage,
+  ROUTINE_STATUSES,
+  soundsLikeMissing,
+  soundsLikeRateLimit,
+} from '../../support/error-kinds.ts';
 import { Exchanges, isRead, StatusError, unobserved, type Request as Sent } from './exchanges.ts';
 import type { Services } from './types.ts';
 
@@ -32,12 +37,20 @@ const TOO_MANY_REQUESTS = 429;
 /** Matches the paths of the pages to which an application sends its users while it cannot serve them. */
 const OUTAGE_PAGE = /^(\/[a-z]*)?\/(maintenance|(service-)?unavailable|offline)(\.html?|\/)?$/i;
 
-/** Returns whether a body reports an error in the manner of GraphQL or JSON-RPC, or with `ok` or `success` set to false. */
-function reportsError(body: ArrayBuffer): boolean {
+/**
+ * Returns whether a body reports an error in the manner of GraphQL or JSON-RPC. The response to a write may also set `ok`
+ * or `success` to false. In the response to a read, such a field may well be the data.
+ */
+function reportsError(request: Sent, body: ArrayBuffer): boolean {
   if (body.byteLength > MAX_ERROR_PAGE) return false;
   try {
-    const { errors, jsonrpc, error, ok, success } = JSON.parse(Buffer.from(body).toString());
-    return Boolean(errors?.[0]?.message ?? (jsonrpc && error)) || ok === false || success === false;
+    const { data, errors, jsonrpc, error, ok, success } = JSON.parse(Buffer.from(body).toString());
+    const isWrite = !isRead(request);
+    return Boolean(
+      (errors?.[0]?.message && (isWrite || data !== undefined)) ||
+      (jsonrpc && error) ||
+      (isWrite && (ok === false || success === false)),
+    );
   } catch {
     return false;
   }
@@ -224,7 +237,8 @@ export function servicesFor(
       exchanges.failed(request, error);
       throw error;
     }
-    request.hasErrorInBody = status < 300 && reportsError(body) && !soundsLikeMissing(text);
+    request.isPostponed ||= status >= 400 && soundsLikeRateLimit(text.replaceAll(/\d/g, ''));
+    request.hasErrorInBody = status < 300 && reportsError(request, body) && !soundsLikeMissing(text);
     exchanges.answered(
       request,
       request.isPostponed && !ROUTINE_STATUSES.includes(status) ? TOO_MANY_REQUESTS : status,

@@ -241,11 +241,15 @@ class Executions implements AsyncDisposable {
       !this.isFinalPhase &&
       mayHaveBeenRefused(ending) &&
       (lastLines.length > 0 || this.#haveReportedOutage.size > 0);
+    // The exit code may be that of a silent request, as with `curl -sf`.
+    const isUnexplained = lastLines.length === 0 && ending.code !== 1;
     if (!isDriver(name) && kind === 'failed')
       return {
         violated: `${place}it ${what}`,
         lastLines,
-        ...((isDoubtful || mayBeRefusal) && roleOf(name) !== 'eventually' && { isDoubtful: true }),
+        ...((isUnexplained || ((isDoubtful || mayBeRefusal) && roleOf(name) !== 'eventually')) && {
+          isDoubtful: true,
+        }),
       };
     // The requests of commands are expected to fail during faults. Record the first other failure of each command, so
     // that the result shows its output.

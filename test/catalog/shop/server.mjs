@@ -193,6 +193,11 @@ function api() {
     if (behavior === 'limits-for-a-while' && ++requests > 20 && requests <= 100) return [429, 'slow down'];
     if (behavior === 'limits-rate' && ++requests % 4 === 0) return [429, 'slow down'];
     if (behavior === 'limits-with-403' && ++requests % 4 === 0) return [403, 'not now', { 'retry-after': 1 }];
+    if (behavior === 'limits-in-words' && ++requests % 4 === 0) return [403, 'API rate limit exceeded'];
+    if (behavior === 'has-waiting-room' && method === 'POST' && isBack(1000))
+      return [302, '', { location: '/lobby' }];
+    if (resource === 'lobby') return [200, 'please wait'];
+    if (resource === 'audits') return [200, { ok: !(behavior === 'unbalanced' && isBack(1000)) }];
     if (resource === 'logins') return [200, `${name}-${isBack() ? 'new' : 'old'}`];
     if (token !== undefined && behavior === 'sticky-logins' && !token.startsWith(name))
       return [401, 'who are you?'];
@@ -287,6 +292,6 @@ createServer(async ({ method, url, headers }, response) => {
     if (status === undefined) response.destroy();
     else response.writeHead(status, more).end(JSON.stringify(body));
   } catch {
-    response.writeHead(503).end('the database cannot be reached');
+    response.writeHead(behavior === 'blames-dependency' ? 424 : 503).end('the database cannot be reached');
   }
 }).listen(Number(port), host).keepAliveTimeout = 120_000;

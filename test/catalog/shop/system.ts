@@ -354,6 +354,16 @@ export default defineSystem({
       },
     }),
     application({
+      name: 'audits',
+      actions: { order },
+      invariants: {
+        'the books balance': {
+          always: async ({ node, fetch }) =>
+            ((await (await fetch(`http://${node}/audits`)).json()) as { ok: boolean }).ok,
+        },
+      },
+    }),
+    application({
       name: 'readback',
       actions: { order: async (context) => (await order(context), await find(context)) },
       invariants: charged,
