@@ -183,6 +183,16 @@ test.for([
   await expect(evaluate(fails, ...responses)).rejects.toHaveProperty('name', name);
 });
 
+test('a read that was redirected violates an invariant only if it has reached what it asked for', async () => {
+  const redirected = (redirectedTo: string) => {
+    const exchanges = new Exchanges();
+    exchanges.answered({ method: 'GET', target: 'api/orders/k7?full', redirectedTo }, 200, 'the answer');
+    return evaluation({ check: fails }, exchanges, {} as InvariantContext);
+  };
+  expect(await redirected('/v2/orders/k7/')).toHaveProperty('violated');
+  await expect(redirected('/login')).rejects.toHaveProperty('name', 'Inexcusable');
+});
+
 test('an invariant may expect a lock, but is not violated by one', async () => {
   await expect(evaluate(() => false, 'POST search 409')).rejects.toHaveProperty('name', 'NotApplied');
   await expect(evaluate(fails, 'POST orders 409')).rejects.toHaveProperty('name', 'NotApplied');

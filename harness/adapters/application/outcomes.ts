@@ -147,9 +147,15 @@ const looksPast = (conflict: Conflict, error: unknown, exchanges: Exchanges): er
   isFailedAssertion(error) &&
   comparesData(error, conflict.status);
 
+/** Returns whether a read has ended at a page, such as a login form, whose path does not name what it asked for. */
+const isDiverted = (request: EndedRequest): boolean =>
+  isRead(request) &&
+  !isRefusal(request.status ?? 0) &&
+  request.redirectedTo?.includes(/([^/?]*)\/?(\?|$)/.exec(request.target)?.[1] ?? '') === false;
+
 /**
  * Returns an error if a failed check may have relied on a request that was not carried out, because it has repeated the
- * request or has met a conflict. That is no violation. But the check has received all of its data, so no fault excuses
+ * request, has met a conflict or has been diverted. That is no violation. But the check has received all of its data, so no fault excuses
  * it either. A conflict leaves no doubt only if the check has gone on to read some other data, and has compared that.
  *
  * @param seen describes how the check has failed
@@ -157,9 +163,11 @@ const looksPast = (conflict: Conflict, error: unknown, exchanges: Exchanges): er
 function doubtAbout(seen: string, error: unknown, exchanges: Exchanges): Error | undefined {
   if (exchanges.hasRetried) return new Inexcusable(`after a repeated request, ${seen}`);
   const last = exchanges.ended.at(-1);
-  const conflict = exchanges.conflicts.findLast(
-    (one) => !(last && isRead(last) && looksPast(one, error, exchanges) && !contains(one, error.actual)),
-  );
+  const conflict =
+    exchanges.ended.find(isDiverted) ??
+    exchanges.conflicts.findLast(
+      (one) => !(last && isRead(last) && looksPast(one, error, exchanges) && !contains(one, error.actual)),
+    );
   return conflict && new Inexcusable(`${conflict.message}, which may be why ${seen}`);
 }
 
