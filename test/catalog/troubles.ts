@@ -231,6 +231,12 @@ export const TROUBLES: readonly Trouble[] = [
     'After a restart, one job in ten runs twice, but only while jobs are added in batches.',
   ),
   doubts(
+    'one-job-loops',
+    { ...JOBS, time: '12s', onlyFaults: [0] },
+    /it had succeeded 2 times/,
+    'After a restart, the completion of one job is never stored, so that it runs again after every lease.',
+  ),
+  doubts(
     'rare-errors',
     { ...RESTARTS, nemesisInterval: '1s', outages: true },
     UNEXPLAINED,

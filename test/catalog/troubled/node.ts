@@ -55,6 +55,7 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       },
     };
     const finished = new Set<string>();
+    let loopingJob: string | undefined;
     let [addedAt, hasDropped] = [0, false];
 
     const execute = ({ f, key, input }: Request): unknown => {
@@ -86,6 +87,10 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
         const isAffected =
           trouble === 'runs-twice' || (wasRestarted && job.endsWith('7') && upMs() - addedAt < 300);
         if (isAffected && !finished.has(job)) return void finished.add(job);
+      }
+      if (f === 'finish' && trouble === 'one-job-loops' && wasRestarted) {
+        const [{ id: job }] = input as [StoredJob];
+        if ((loopingJob ??= job) === job) return undefined;
       }
       if (f === 'take' && (trouble === 'renews' || (trouble === 'renewal-dies' && !wasRestarted))) {
         const jobs = table.jobs().map((job) => (job.isLeased ? { ...job, due: job.due + RENEWED_MS } : job));

@@ -117,6 +117,9 @@ const RECORDING_MS = 1500;
  */
 const IN_BULK = { beforeMs: 300, afterMs: 1000, jobs: 5, share: 0.3 };
 
+/** A job that succeeds this many times without a fault in between is taken to repeat endlessly. */
+const ENDLESS = 3;
+
 /**
  * A worker may claim a job just before it is canceled or replaced, and start it a little later. The start is suspicious
  * if the same worker had completed a newer job at least this many milliseconds earlier. A cancel gets more leeway,
@@ -243,6 +246,23 @@ class JobCheck {
       );
     }
     for (const what of found) this.#seen[what]++;
+    if (!isReported) this.#checkEndlessRepetition(lifecycle);
+  }
+
+  /**
+   * A fault explains why the queue has missed the end of an attempt. It does not explain a job that goes on to succeed
+   * again and again, a lease apart, while no fault is active.
+   */
+  #checkEndlessRepetition({ id, add, attempts }: JobLifecycle): void {
+    const successes = attempts.filter(({ output }) => output === 'done').slice(-ENDLESS);
+    if (successes.length < ENDLESS) return;
+    const [first, last] = [successes[0], successes.at(-1)] as [Operation, Operation];
+    const span = last.callTime - first.callTime;
+    const since = first.callTime - IN_BULK.afterMs * NS_PER_MS;
+    if (span < this.#promises.lease * NS_PER_MS) return;
+    if (this.#faults.some(({ from, to }) => from <= last.callTime && to >= since)) return;
+    const explanation = `${started(last)}, although it had succeeded ${ENDLESS - 1} times in the ${duration(span)} before.`;
+    this.#doubts.push(anomalyOf('duplicated job', id, [add, first], last, explanation));
   }
 
   /**
