@@ -24,7 +24,9 @@ export function withTimeout<T>(
     };
     const giveUp = (): void => {
       end();
-      const reason = parent?.aborted ? (parent.reason as Error) : new ExpectedError(`gave up after ${ms} ms`);
+      const reason = parent?.aborted
+        ? (parent.reason as Error)
+        : new ExpectedError(`gave up after ${Math.round(ms)} ms`);
       reject(reason);
       controller.abort(reason);
     };
