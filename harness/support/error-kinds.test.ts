@@ -3,6 +3,8 @@ import { soundsLikeDamage } from './error-kinds.ts';
 
 test.for<[string, boolean]>([
   ['POST api/orders/k9 returned 500 the index is corrupt', true],
+  ['could not decode stored row: Unexpected end of JSON input', true],
+  ['failed to decode the response: unexpected EOF', false],
   ['Bad table magic number in 000012.sst', true],
   ['POST api/checksum/k9 returned 500 {"error":"connect ECONNREFUSED"}', false],
   [`${'x'.repeat(3000)}: the index is corrupt`, true],

@@ -318,6 +318,14 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     says: /expected 1, but got 2/,
   },
   {
+    behavior: 'renumbers-in-part',
+    workload: 'mutations',
+    about: 'The same happens, and the response with the wrong data also reports an unrelated error.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /expected 1, but got 2/,
+  },
+  {
     behavior: 'denies-orders',
     workload: 'queries',
     about: 'Just after a restart, the list of errors says that a confirmed order was not found.',
@@ -706,6 +714,13 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     behavior: 'limits-in-words',
     about: 'The same happens without that header, but the response speaks of a rate limit.',
     verdict: 'pass',
+  },
+  {
+    behavior: 'misdirects',
+    about: 'Just after a restart, reads get 421, which fails an assertion but must not accuse the shop.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /returned 421 .* which may be why/,
   },
   {
     behavior: 'blames-dependency',

@@ -30,6 +30,8 @@ export interface Request {
   isPostponed?: boolean;
   /** True if the response had a successful status, but its body reported an error, as in GraphQL. */
   hasErrorInBody?: boolean;
+  /** True if such a body also had some data. */
+  isPartial?: boolean;
 }
 
 /** A request that has ended, either with a response or with an error. */

@@ -127,7 +127,7 @@ const unparsable = (cause: unknown, { lastAnswers }: Exchanges): Error =>
 
 /**
  * Returns the conflict that has evidently made a function fail. Either its error names the status, or the conflict was
- * the last response and the function has not knowingly compared the data in it.
+ * the last response and the function has not used the data in it.
  */
 function conflictBehind(error: unknown, exchanges: Exchanges): Conflict | undefined {
   const names = (text: string, { status }: Conflict): boolean =>
@@ -136,16 +136,23 @@ function conflictBehind(error: unknown, exchanges: Exchanges): Conflict | undefi
     isFailedAssertion(error)
       ? names(shown(error.actual), conflict) && !names(shown(error.expected), conflict)
       : error instanceof Error && names(error.message, conflict);
+  const lacksData = isFailedAssertion(error) ? (error.actual ?? null) === null : error !== undefined;
+  const isUnused = (conflict: Conflict): boolean =>
+    conflict.isPartial ? lacksData : !looksPast(conflict, error, exchanges);
   return exchanges.conflicts.findLast(
-    (one) => isNamed(one) || (one === exchanges.ended.at(-1) && !looksPast(one, error, exchanges)),
+    (one) => isNamed(one) || (one === exchanges.ended.at(-1) && isUnused(one)),
   );
 }
 
-/** Returns whether a function was prepared for a conflict, and has failed a comparison of something else than its status. */
-const looksPast = (conflict: Conflict, error: unknown, exchanges: Exchanges): error is AssertionError =>
-  (exchanges.inspected.has(conflict.message) || exchanges.hasAccepted(conflict)) &&
+/** Returns whether a function was prepared for a refusal, and has failed a comparison of something else than its status. */
+const looksPast = (refusal: EndedRequest, error: unknown, exchanges: Exchanges): error is AssertionError =>
+  (exchanges.inspected.has(refusal.message) || exchanges.hasAccepted(refusal)) &&
   isFailedAssertion(error) &&
-  comparesData(error, conflict.status);
+  comparesData(error, refusal.status ?? 0);
+
+/** Returns whether a response withholds the data that was requested. A 404 or a 410 says that there is none. */
+const withholdsData = ({ status = 0, hasErrorInBody = false }: EndedRequest): boolean =>
+  hasErrorInBody || (status >= 400 && status !== 404 && status !== 410);
 
 /** Returns whether a read has ended at a page, such as a login form, whose path does not name what it asked for. */
 const isDiverted = (request: EndedRequest): boolean =>
@@ -154,21 +161,24 @@ const isDiverted = (request: EndedRequest): boolean =>
   request.redirectedTo?.includes(/([^/?]*)\/?(\?|$)/.exec(request.target)?.[1] ?? '') === false;
 
 /**
- * Returns an error if a failed check may have relied on a request that was not carried out, because it has repeated the
- * request, has met a conflict or has been diverted. That is no violation. But the check has received all of its data, so no fault excuses
- * it either. A conflict leaves no doubt only if the check has gone on to read some other data, and has compared that.
+ * Returns an error if a failed check may have relied on a request that was not carried out, because the request was
+ * repeated, diverted or refused. That is no violation, but no fault excuses it either. A refusal leaves no doubt only if
+ * the check has gone on to read some other data, and has compared that.
  *
  * @param seen describes how the check has failed
  */
 function doubtAbout(seen: string, error: unknown, exchanges: Exchanges): Error | undefined {
   if (exchanges.hasRetried) return new Inexcusable(`after a repeated request, ${seen}`);
-  const last = exchanges.ended.at(-1);
-  const conflict =
-    exchanges.ended.find(isDiverted) ??
-    exchanges.conflicts.findLast(
-      (one) => !(last && isRead(last) && looksPast(one, error, exchanges) && !contains(one, error.actual)),
-    );
-  return conflict && new Inexcusable(`${conflict.message}, which may be why ${seen}`);
+  const last = exchanges.ended.at(-1) as EndedRequest;
+  const isHarmless = (refusal: EndedRequest): boolean =>
+    isRead(last) &&
+    !withholdsData(last) &&
+    looksPast(refusal, error, exchanges) &&
+    !contains(refusal, error.actual);
+  const cause = exchanges.ended.findLast(
+    (one) => isDiverted(one) || (withholdsData(one) && !isHarmless(one)),
+  );
+  return cause && new Inexcusable(`${cause.message}, which may be why ${seen}`);
 }
 
 /**

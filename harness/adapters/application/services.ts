@@ -38,21 +38,24 @@ const TOO_MANY_REQUESTS = 429;
 const OUTAGE_PAGE = /^(\/[a-z]*)?\/(maintenance|(service-)?unavailable|offline)(\.html?|\/)?$/i;
 
 /**
- * Returns whether a body reports an error in the manner of GraphQL or JSON-RPC. The response to a write may also set `ok`
- * or `success` to false. In the response to a read, such a field may well be the data.
+ * Finds out whether a body reports an error in the manner of GraphQL or JSON-RPC. The response to a write may also set
+ * `ok` or `success` to false. In the response to a read, such a field may well be the data.
  */
-function reportsError(request: Sent, body: ArrayBuffer): boolean {
-  if (body.byteLength > MAX_ERROR_PAGE) return false;
+function errorIn(body: ArrayBuffer, isWrite: boolean): Pick<Sent, 'hasErrorInBody' | 'isPartial'> {
+  if (body.byteLength > MAX_ERROR_PAGE) return {};
   try {
     const { data, errors, jsonrpc, error, ok, success } = JSON.parse(Buffer.from(body).toString());
-    const isWrite = !isRead(request);
-    return Boolean(
+    const hasErrorInBody = Boolean(
       (errors?.[0]?.message && (isWrite || data !== undefined)) ||
       (jsonrpc && error) ||
       (isWrite && (ok === false || success === false)),
     );
+    return {
+      hasErrorInBody,
+      isPartial: hasErrorInBody && Object.values(data ?? {}).some((one) => one !== null),
+    };
   } catch {
-    return false;
+    return {};
   }
 }
 
@@ -238,7 +241,7 @@ export function servicesFor(
       throw error;
     }
     request.isPostponed ||= status >= 400 && soundsLikeRateLimit(text.replaceAll(/\d/g, ''));
-    request.hasErrorInBody = status < 300 && reportsError(request, body) && !soundsLikeMissing(text);
+    if (status < 300 && !soundsLikeMissing(text)) Object.assign(request, errorIn(body, !isRead(request)));
     exchanges.answered(
       request,
       request.isPostponed && !ROUTINE_STATUSES.includes(status) ? TOO_MANY_REQUESTS : status,

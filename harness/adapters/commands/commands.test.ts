@@ -55,12 +55,12 @@ const REFUSED = 'echo "curl: (7) Failed to connect to api port 80" >&2';
 
 test.for<[string, boolean]>([
   ['echo "k7 has two numbers"; exit 1', true],
-  ['echo "k7 has two numbers"; exit 3', false],
+  ['echo "k7 has two numbers"; exit 3', true],
   ['echo "assertion left == right failed"; exit 101', true],
   ['echo "curl: (22) The requested URL returned error: 404"; exit 22', true],
   ['echo "curl: (22) The requested URL returned error: 500"; exit 22', false],
   ['echo "jq: error (at <stdin>:1): wrong price"; exit 5', true],
-  ['echo "something went wrong"; exit 5', false],
+  ['echo "psql: error: the database system is shutting down"; exit 2', false],
   ['echo "expected 200, got 503"; exit 5', false],
   ['exit 1', false],
   ['echo "placing an order"; exit 1', false],

@@ -178,10 +178,6 @@ function lastMessage(lines: readonly string[]): readonly string[] {
   return lines.slice(Math.max(0, lines.findLastIndex(isMessage)));
 }
 
-/** Matches reports of wrong data. After one, `jq` and programs in Rust or C exit with a code other than 1. */
-const FAILED_ASSERTION =
-  /\bassertion\b.*\bfailed\b|\b(wrong|incorrect|mismatch|differs?|should be|instead of)\b(?<!went wrong)|\bexpected\b.*\b(got|found|but)\b/i;
-
 /** Matches reports of wrong data that may also mention a failed request, as in `k7 was charged twice after a timeout`. */
 const WRONG_OUTCOME = /\b(twice|more than once|duplicated|mismatch|differs?)\b/i;
 
@@ -190,11 +186,10 @@ const BEFORE_SOURCE = /^\s*File ".*", line \d+|^(file:\/\/)?\/\S+:\d+$/;
 
 /**
  * Returns whether a driver command that has failed says that it saw something wrong, rather than that a request did not
- * succeed. Such a command exits with 1 or has failed an assertion, and its last words are a message of its own. A
- * command that gives up because of a 404 has seen something wrong too.
+ * succeed. The last words of such a command are a message of its own. A command that gives up because of a 404 has seen something wrong too.
  *
  * @param isUsual returns whether the command also prints this line when it succeeds
- * @param printsErrors whether the command is known to say so when a request fails, in which case it needs no message
+ * @param printsErrors whether the command is known to say so when a request fails, in which case the exit code 1 needs no message
  */
 export function reportsProblem(
   { code, lastWords }: Ending,
@@ -205,8 +200,7 @@ export function reportsProblem(
   const searched = lines.map(searchedPartOf);
   if (searched.some((line) => MISSING.test(line)) && !lines.some(isUnreachable)) return true;
   return (
-    (code === 1 || lines.some((line) => FAILED_ASSERTION.test(line.slice(0, 1000)))) &&
-    (printsErrors || !lines.every(isUsual)) &&
+    ((printsErrors && code === 1) || !lines.every(isUsual)) &&
     !lines.some(isUnreachable) &&
     (searched.some((line) => WRONG_OUTCOME.test(line)) || !searched.some((line) => FAILED_REQUEST.test(line)))
   );

@@ -170,6 +170,7 @@ function api() {
     if (behavior === 'reads-stay-forbidden' && isBack()) return [403, 'not allowed'];
     if (behavior === 'drops-orders' && ++requests % 5 === 0) return [404, 'no such order'];
     if (behavior === 'limits-first-read' && ++requests === 1) return [429, 'slow down'];
+    if (behavior === 'misdirects' && isBack(1000)) return [421, 'try another server'];
     if (behavior === 'starts-cold' && isBack(1000)) return [404, 'no such order'];
     if (behavior === 'garbles' && isBack(1000)) return [200];
     const idleMs = performance.now() - lastWrite;
@@ -215,7 +216,9 @@ function api() {
     if (resource === 'mutations') {
       const [, row] = await ask('insert', key).catch(() => []);
       if (!row) return [200, { data: null, errors: [{ message: 'Unexpected error' }] }];
-      return [200, { data: behavior === 'renumbers' && isBack(1000) ? { charges: 2 } : row }];
+      const errors =
+        behavior === 'renumbers-in-part' && isBack(1000) ? [{ message: 'no avatar' }] : undefined;
+      return [200, { data: behavior.startsWith('renumbers') && isBack(1000) ? { charges: 2 } : row, errors }];
     }
     if (resource === 'payments' && behavior === 'payments-deny-orders' && isBack(1000))
       return [422, 'the order does not exist'];
