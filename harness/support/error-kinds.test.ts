@@ -5,6 +5,7 @@ test.for<[string, boolean]>([
   ['POST api/orders/k9 returned 500 the index is corrupt', true],
   ['could not decode stored row: Unexpected end of JSON input', true],
   ['failed to decode the response: unexpected EOF', false],
+  ['Unexpected token \'\0\', "\0\0\0\0" is not valid JSON', true],
   ['Bad table magic number in 000012.sst', true],
   ['POST api/checksum/k9 returned 500 {"error":"connect ECONNREFUSED"}', false],
   [`${'x'.repeat(3000)}: the index is corrupt`, true],

@@ -27,7 +27,7 @@ export const kindOfError = (message: string): string =>
  * explain these.
  */
 const DAMAGE =
-  /(?<!\b(0|no) )corrupt(?!ed shared memory)|\bXX00[12]\b|missing chunk|invalid page|image is malformed|is not a database|\bread only \d+ of \d+ bytes|\b(checksum|crc\d*)\b.*\b(mismatch|fail|error|invalid|wrong|does not match)|\b(bad|invalid|wrong|incorrect) (checksum|crc)|\btorn (page|write|record|row)|\bdamaged\b|marked as crashed|incorrect key file|unexpected (chunk|zero page)|structure needs cleaning|\b(bad|invalid|wrong) (\w+ )?magic|\bdata loss\b|\b(decod|deserializ|unmarshal|pars)\w* (the |a )?(stored|row|record|block)\b/i;
+  /(?<!\b(0|no) )corrupt(?!ed shared memory)|\bXX00[12]\b|missing chunk|invalid page|image is malformed|is not a database|\bread only \d+ of \d+ bytes|\b(checksum|crc\d*)\b.*\b(mismatch|fail|error|invalid|wrong|does not match)|\b(bad|invalid|wrong|incorrect) (checksum|crc)|\btorn (page|write|record|row)|\bdamaged\b|marked as crashed|incorrect key file|unexpected (chunk|zero page)|structure needs cleaning|\b(bad|invalid|wrong) (\w+ )?magic|\bdata loss\b|(\0|\\u0000){2}|\b(decod|deserializ|unmarshal|pars)\w* (the |a )?(stored|row|record|block)\b/i;
 
 /** Returns whether an error message speaks of damaged data, such as a wrong checksum. */
 export const soundsLikeDamage = (message: string): boolean =>

@@ -736,6 +736,25 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     verdict: 'pass',
   },
   {
+    behavior: 'redirects-to-list',
+    about: 'Every order is redirected to a list, and only the query of that page says whether it has failed.',
+    restarts: true,
+    verdict: 'pass',
+  },
+  {
+    behavior: 'errs-in-bulk',
+    about: 'While the database is down, orders get 200 with `{"errors":true}`.',
+    restarts: true,
+    verdict: 'pass',
+  },
+  {
+    behavior: 'reads-not-ok',
+    workload: 'races',
+    about: 'Just after a restart, reads get 200 with `"ok":false` and an error instead of the order.',
+    restarts: true,
+    verdict: 'pass',
+  },
+  {
     behavior: 'unbalanced',
     workload: 'audits',
     about:

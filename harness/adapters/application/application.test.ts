@@ -183,14 +183,18 @@ test.for([
   await expect(evaluate(fails, ...responses)).rejects.toHaveProperty('name', name);
 });
 
-test('a read that was redirected violates an invariant only if it has reached what it asked for', async () => {
-  const redirected = (redirectedTo: string) => {
-    const exchanges = new Exchanges();
-    exchanges.answered({ method: 'GET', target: 'api/orders/k7?full', redirectedTo }, 200, 'the answer');
-    return evaluation({ check: fails }, exchanges, {} as InvariantContext);
-  };
-  expect(await redirected('/v2/orders/k7/')).toHaveProperty('violated');
-  await expect(redirected('/login')).rejects.toHaveProperty('name', 'Inexcusable');
+test('only a read that has received its data, or has learned that there is none, violates an invariant', async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.integer({ min: 200, max: 599 }), fc.boolean(), async (status, isRedirected) => {
+      const exchanges = new Exchanges();
+      const request = { method: 'GET', target: 'orders', ...(isRedirected && { redirectedTo: '/login' }) };
+      exchanges.answered(request, status, `GET orders ${status}`);
+      const found = await evaluation({ check: fails }, exchanges, {} as InvariantContext).catch(() => true);
+      const hasData = status < 400 && ![202, 301, 307, 308].includes(status) && !isRedirected;
+      expect(found !== true).toBe(hasData || status === 404 || status === 410);
+    }),
+    { numRuns: 2000 },
+  );
 });
 
 test('an invariant may expect a lock, but is not violated by one', async () => {

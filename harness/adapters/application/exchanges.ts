@@ -24,13 +24,13 @@ export interface Request {
   readonly headers?: Headers;
   /** The node or replica that received the request, if it is known. */
   node?: string | undefined;
-  /** The path to which the request was first redirected, if that differs from its own. */
+  /** The path and query to which the request was first redirected, if they differ from its own. */
   redirectedTo?: string | undefined;
   /** True if a response had the header `Retry-After`, spoke of a rate limit, or redirected the request to a page about an outage. */
   isPostponed?: boolean;
   /** True if the response had a successful status, but its body reported an error, as in GraphQL. */
   hasErrorInBody?: boolean;
-  /** True if such a body also had some data. */
+  /** True if such a body also had some data, or may itself be the data. */
   isPartial?: boolean;
 }
 

@@ -150,19 +150,21 @@ const looksPast = (refusal: EndedRequest, error: unknown, exchanges: Exchanges):
   isFailedAssertion(error) &&
   comparesData(error, refusal.status ?? 0);
 
-/** Returns whether a response withholds the data that was requested. A 404 or a 410 says that there is none. */
-const withholdsData = ({ status = 0, hasErrorInBody = false }: EndedRequest): boolean =>
-  hasErrorInBody || (status >= 400 && status !== 404 && status !== 410);
-
-/** Returns whether a read has ended at a page, such as a login form, whose path does not name what it asked for. */
-const isDiverted = (request: EndedRequest): boolean =>
-  isRead(request) &&
-  !isRefusal(request.status ?? 0) &&
-  request.redirectedTo?.includes(/([^/?]*)\/?(\?|$)/.exec(request.target)?.[1] ?? '') === false;
+/**
+ * Returns whether a response may lack the data that was requested. A 404 or a 410 says that there is none. A read that
+ * is redirected may end at a login form, and one that gets 202 has to be repeated.
+ */
+function withholdsData(request: EndedRequest): boolean {
+  const { status = 0, hasErrorInBody = false, redirectedTo } = request;
+  if (status === 404 || status === 410) return false;
+  return (
+    hasErrorInBody || isRefusal(status) || (isRead(request) && (status === 202 || redirectedTo !== undefined))
+  );
+}
 
 /**
  * Returns an error if a failed check may have relied on a request that was not carried out, because the request was
- * repeated, diverted or refused. That is no violation, but no fault excuses it either. A refusal leaves no doubt only if
+ * repeated or refused. That is no violation, but no fault excuses it either. A refusal leaves no doubt only if
  * the check has gone on to read some other data, and has compared that.
  *
  * @param seen describes how the check has failed
@@ -175,9 +177,7 @@ function doubtAbout(seen: string, error: unknown, exchanges: Exchanges): Error |
     !withholdsData(last) &&
     looksPast(refusal, error, exchanges) &&
     !contains(refusal, error.actual);
-  const cause = exchanges.ended.findLast(
-    (one) => isDiverted(one) || (withholdsData(one) && !isHarmless(one)),
-  );
+  const cause = exchanges.ended.findLast((one) => withholdsData(one) && !isHarmless(one));
   return cause && new Inexcusable(`${cause.message}, which may be why ${seen}`);
 }
 

@@ -66,7 +66,7 @@ function patternOf({ method, target }: EndedRequest): string {
 }
 
 const withoutIds = (path: string): string =>
-  path.replaceAll(/[^/]+/g, (part) => (/\d/.test(part) && !/^v\d+$/.test(part) ? '…' : part));
+  path.replaceAll(/[^/?&=]+/g, (part) => (/\d/.test(part) && !/^v\d+$/.test(part) ? '…' : part));
 
 function failureOf(
   request: EndedRequest,

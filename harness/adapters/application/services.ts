@@ -38,22 +38,18 @@ const TOO_MANY_REQUESTS = 429;
 const OUTAGE_PAGE = /^(\/[a-z]*)?\/(maintenance|(service-)?unavailable|offline)(\.html?|\/)?$/i;
 
 /**
- * Finds out whether a body reports an error in the manner of GraphQL or JSON-RPC. The response to a write may also set
- * `ok` or `success` to false. In the response to a read, such a field may well be the data.
+ * Finds out whether a body reports an error, as in GraphQL, JSON-RPC or the many APIs that set `ok` or `success` to false.
+ * The response to a read may have such fields among its data, so it needs clearer signs.
  */
 function errorIn(body: ArrayBuffer, isWrite: boolean): Pick<Sent, 'hasErrorInBody' | 'isPartial'> {
   if (body.byteLength > MAX_ERROR_PAGE) return {};
   try {
     const { data, errors, jsonrpc, error, ok, success } = JSON.parse(Buffer.from(body).toString());
-    const hasErrorInBody = Boolean(
-      (errors?.[0]?.message && (isWrite || data !== undefined)) ||
-      (jsonrpc && error) ||
-      (isWrite && (ok === false || success === false)),
-    );
-    return {
-      hasErrorInBody,
-      isPartial: hasErrorInBody && Object.values(data ?? {}).some((one) => one !== null),
-    };
+    const hasErrors = errors === true || errors?.length > 0;
+    const isNotOk = ok === false || success === false;
+    if (!hasErrors && !(jsonrpc && error) && !(isNotOk && (isWrite || error))) return {};
+    const isPartial = data === undefined ? !isWrite : Object.values(data ?? {}).some((one) => one !== null);
+    return { hasErrorInBody: true, isPartial };
   } catch {
     return {};
   }
@@ -181,8 +177,9 @@ export function servicesFor(
     const response = await fetch(url, { ...init, redirect: redirect === 'follow' ? 'manual' : redirect });
     const { status, headers } = response;
     const location = REDIRECTS.has(status) ? headers.get('location') : null;
-    const path = location === null ? undefined : URL.parse(location, url.href)?.pathname;
-    if (path !== url.pathname) request.redirectedTo ??= path;
+    const { pathname: path, search } = (location !== null && URL.parse(location, url.href)) || {};
+    if (path !== undefined && (path !== url.pathname || search !== url.search))
+      request.redirectedTo ??= `${path}${search}`;
     // With 303, the header says when the result of an accepted request will be ready.
     request.isPostponed ||=
       (status > 300 && status !== 303 && headers.has('retry-after')) || OUTAGE_PAGE.test(path ?? '');

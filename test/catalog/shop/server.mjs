@@ -170,6 +170,7 @@ function api() {
     if (behavior === 'reads-stay-forbidden' && isBack()) return [403, 'not allowed'];
     if (behavior === 'drops-orders' && ++requests % 5 === 0) return [404, 'no such order'];
     if (behavior === 'limits-first-read' && ++requests === 1) return [429, 'slow down'];
+    if (behavior === 'reads-not-ok' && isBack(1000)) return [200, { ok: false, error: 'warming_up' }];
     if (behavior === 'misdirects' && isBack(1000)) return [421, 'try another server'];
     if (behavior === 'starts-cold' && isBack(1000)) return [404, 'no such order'];
     if (behavior === 'garbles' && isBack(1000)) return [200];
@@ -197,6 +198,15 @@ function api() {
     if (behavior === 'limits-in-words' && ++requests % 4 === 0) return [403, 'API rate limit exceeded'];
     if (behavior === 'has-waiting-room' && method === 'POST' && isBack(1000))
       return [302, '', { location: '/lobby' }];
+    if (behavior === 'redirects-to-list' && method === 'POST') {
+      const query = await ask('insert', key).then(
+        () => '',
+        () => '?error=database',
+      );
+      return [303, '', { location: `/lobby/all${query}` }];
+    }
+    if (behavior === 'errs-in-bulk' && method === 'POST')
+      return await ask('insert', key).catch(() => [200, { errors: true }]);
     if (resource === 'lobby') return [200, 'please wait'];
     if (resource === 'audits') return [200, { ok: !(behavior === 'unbalanced' && isBack(1000)) }];
     if (resource === 'logins') return [200, `${name}-${isBack() ? 'new' : 'old'}`];
