@@ -755,6 +755,14 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     verdict: 'pass',
   },
   {
+    behavior: 'cuts-off',
+    workload: 'texts',
+    about: 'Just after a restart, a response without a length ends halfway, which must not accuse the shop.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /which may be why/,
+  },
+  {
     behavior: 'unbalanced',
     workload: 'audits',
     about:
@@ -952,8 +960,8 @@ done`,
   },
   {
     behavior: 'plain',
-    about: 'A final check always gets 429 from `curl -sf`, which prints nothing.',
-    scripts: { finally_found: 'curl -sf "http://$LABRYS_ADDRESS/offers"' },
+    about: 'A final check prints its progress, and always gets 429 from `curl -sf`, which prints nothing.',
+    scripts: { finally_found: 'echo checking; curl -sf "http://$LABRYS_ADDRESS/offers"' },
     verdict: 'undecided',
     says: /exit code 22.*should be that error/,
   },

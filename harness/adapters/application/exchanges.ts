@@ -32,6 +32,8 @@ export interface Request {
   hasErrorInBody?: boolean;
   /** True if such a body also had some data, or may itself be the data. */
   isPartial?: boolean;
+  /** True if only the end of the connection marked the end of the body, and the body is not complete JSON. */
+  mayBeTruncated?: boolean;
 }
 
 /** A request that has ended, either with a response or with an error. */

@@ -155,10 +155,13 @@ const looksPast = (refusal: EndedRequest, error: unknown, exchanges: Exchanges):
  * is redirected may end at a login form, and one that gets 202 has to be repeated.
  */
 function withholdsData(request: EndedRequest): boolean {
-  const { status = 0, hasErrorInBody = false, redirectedTo } = request;
+  const { status = 0, hasErrorInBody = false, mayBeTruncated = false, redirectedTo } = request;
   if (status === 404 || status === 410) return false;
   return (
-    hasErrorInBody || isRefusal(status) || (isRead(request) && (status === 202 || redirectedTo !== undefined))
+    hasErrorInBody ||
+    mayBeTruncated ||
+    isRefusal(status) ||
+    (isRead(request) && (status === 202 || redirectedTo !== undefined))
   );
 }
 

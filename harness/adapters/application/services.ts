@@ -37,22 +37,26 @@ const TOO_MANY_REQUESTS = 429;
 /** Matches the paths of the pages to which an application sends its users while it cannot serve them. */
 const OUTAGE_PAGE = /^(\/[a-z]*)?\/(maintenance|(service-)?unavailable|offline)(\.html?|\/)?$/i;
 
+/** Returns the value in a body, or undefined if the body is not JSON. */
+function jsonIn(body: ArrayBuffer): unknown {
+  try {
+    return JSON.parse(Buffer.from(body).toString());
+  } catch {
+    return undefined;
+  }
+}
+
 /**
  * Finds out whether a body reports an error, as in GraphQL, JSON-RPC or the many APIs that set `ok` or `success` to false.
  * The response to a read may have such fields among its data, so it needs clearer signs.
  */
-function errorIn(body: ArrayBuffer, isWrite: boolean): Pick<Sent, 'hasErrorInBody' | 'isPartial'> {
-  if (body.byteLength > MAX_ERROR_PAGE) return {};
-  try {
-    const { data, errors, jsonrpc, error, ok, success } = JSON.parse(Buffer.from(body).toString());
-    const hasErrors = errors === true || errors?.length > 0;
-    const isNotOk = ok === false || success === false;
-    if (!hasErrors && !(jsonrpc && error) && !(isNotOk && (isWrite || error))) return {};
-    const isPartial = data === undefined ? !isWrite : Object.values(data ?? {}).some((one) => one !== null);
-    return { hasErrorInBody: true, isPartial };
-  } catch {
-    return {};
-  }
+function errorIn(json: unknown, isWrite: boolean): Pick<Sent, 'hasErrorInBody' | 'isPartial'> {
+  const { data, errors, jsonrpc, error, ok, success } = Object(json) as Record<string, unknown>;
+  const hasErrors = errors === true || (Array.isArray(errors) && errors.length > 0);
+  const isNotOk = ok === false || success === false;
+  if (!hasErrors && !(jsonrpc && error) && !(isNotOk && (isWrite || error))) return {};
+  const isPartial = data === undefined ? !isWrite : Object.values(data ?? {}).some((one) => one !== null);
+  return { hasErrorInBody: true, isPartial };
 }
 
 type Origin = Pick<Response, 'url' | 'redirected'>;
@@ -225,7 +229,10 @@ export function servicesFor(
       exchanges.pendingWrites.delete(request);
     }
     const { status, statusText, headers } = response;
-    exchanges.mayBeCutOff ||= !headers.has('content-length') && !headers.has('transfer-encoding');
+    const json = jsonIn(body);
+    const endsWithConnection = !headers.has('content-length') && !headers.has('transfer-encoding');
+    exchanges.mayBeCutOff ||= endsWithConnection;
+    request.mayBeTruncated = endsWithConnection && isRead(request) && status === 200 && json === undefined;
     const page = Buffer.from(body).toString('utf8', 0, status >= 500 ? MAX_ERROR_PAGE : 4 * MAX_QUOTE);
     const text = quote((status >= 500 && passageAboutDamage(page)) || page);
     const how = origin.redirected
@@ -238,7 +245,7 @@ export function servicesFor(
       throw error;
     }
     request.isPostponed ||= status >= 400 && soundsLikeRateLimit(text.replaceAll(/\d/g, ''));
-    if (status < 300 && !soundsLikeMissing(text)) Object.assign(request, errorIn(body, !isRead(request)));
+    if (status < 300 && !soundsLikeMissing(text)) Object.assign(request, errorIn(json, !isRead(request)));
     exchanges.answered(
       request,
       request.isPostponed && !ROUTINE_STATUSES.includes(status) ? TOO_MANY_REQUESTS : status,

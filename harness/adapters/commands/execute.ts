@@ -17,6 +17,8 @@ export interface Ending extends Partial<ExitStatus> {
    * unknown which of the two streams was written last.
    */
   readonly lastWords: readonly (readonly string[])[];
+  /** True if some of these lines were written to stderr. */
+  readonly hasErrorOutput: boolean;
 }
 
 /** The maximum amount of output that is retained for one execution of a command, in bytes. */
@@ -73,6 +75,7 @@ export async function untilEnded(
     isLate,
     lines: linesOf(chunks),
     lastWords: lastWords.filter(({ length }) => length > 0),
+    hasErrorOutput: last.some(({ stream }) => stream === program.stderr),
   };
 }
 
@@ -122,7 +125,7 @@ const UNREACHABLE = new RegExp(
 const FAILED_REQUEST = new RegExp(
   [
     /connect(?!ed)|(dis|not |n’t |n't )connected|time(d |-)?out|deadline|unavailable|unreachable|refused|broken pipe/,
-    /socket|\bEOF\b|\bno (reply|response|answer)|\bcurl: \(|HTTP ?Error|shutting down|starting up|try again/,
+    /socket|\bEOF\b|\bno (reply|response|answer)|\bcurl: \(|HTTP ?Error|shutting down|starting up|try again|g(ave|iving) up/,
     new RegExp(`\\b(got|returned|answered|HTTP|code|ERROR) (000|50[0234]|${ROUTINE_STATUS})\\b`),
   ]
     .map(({ source }) => source)
@@ -181,6 +184,9 @@ function lastMessage(lines: readonly string[]): readonly string[] {
 /** Matches reports of wrong data that may also mention a failed request, as in `k7 was charged twice after a timeout`. */
 const WRONG_OUTCOME = /\b(twice|more than once|duplicated|mismatch|differs?)\b/i;
 
+/** Matches the report of a failed request that the command has gone on to repeat. */
+const RETRIES = /\bretrying\b|\bwill retry\b/i;
+
 /** Matches the line after which Python or Node quotes a line of the program, whose words say nothing about the error. */
 const BEFORE_SOURCE = /^\s*File ".*", line \d+|^(file:\/\/)?\/\S+:\d+$/;
 
@@ -196,7 +202,11 @@ export function reportsProblem(
   isUsual: (line: string) => boolean,
   printsErrors = false,
 ): boolean {
-  const lines = lastWords.flatMap((words) => words.filter((_, i) => !BEFORE_SOURCE.test(words[i - 1] ?? '')));
+  const lines = lastWords.flatMap((words) =>
+    words.filter(
+      (line, i) => !BEFORE_SOURCE.test(words[i - 1] ?? '') && !(RETRIES.test(line) && i < words.length - 1),
+    ),
+  );
   const searched = lines.map(searchedPartOf);
   if (searched.some((line) => MISSING.test(line)) && !lines.some(isUnreachable)) return true;
   return (

@@ -241,8 +241,8 @@ class Executions implements AsyncDisposable {
       !this.isFinalPhase &&
       mayHaveBeenRefused(ending) &&
       (lastLines.length > 0 || this.#haveReportedOutage.size > 0);
-    // The exit code may be that of a silent request, as with `curl -sf`.
-    const isUnexplained = lastLines.length === 0 && ending.code !== 1;
+    // The exit code may be that of a silent request, as with `curl -sf`, `wget -q` or `timeout`.
+    const isUnexplained = !ending.hasErrorOutput && ending.code !== 1;
     if (!isDriver(name) && kind === 'failed')
       return {
         violated: `${place}it ${what}`,

@@ -171,6 +171,7 @@ function api() {
     if (behavior === 'drops-orders' && ++requests % 5 === 0) return [404, 'no such order'];
     if (behavior === 'limits-first-read' && ++requests === 1) return [429, 'slow down'];
     if (behavior === 'reads-not-ok' && isBack(1000)) return [200, { ok: false, error: 'warming_up' }];
+    if (behavior === 'cuts-off' && isBack(1000)) return ['cut off', '{"number":'];
     if (behavior === 'misdirects' && isBack(1000)) return [421, 'try another server'];
     if (behavior === 'starts-cold' && isBack(1000)) return [404, 'no such order'];
     if (behavior === 'garbles' && isBack(1000)) return [200];
@@ -303,6 +304,7 @@ createServer(async ({ method, url, headers }, response) => {
   try {
     const [status, body, more] = await handle(method, headers, ...url.split('/').slice(1));
     if (status === undefined) response.destroy();
+    else if (status === 'cut off') response.socket.end(`HTTP/1.0 200 OK\r\n\r\n${body}`);
     else response.writeHead(status, more).end(JSON.stringify(body));
   } catch {
     response.writeHead(behavior === 'blames-dependency' ? 424 : 503).end('the database cannot be reached');

@@ -354,6 +354,17 @@ export default defineSystem({
       },
     }),
     application({
+      name: 'texts',
+      actions: { order },
+      invariants: {
+        'a confirmed order lists its charges': {
+          forEachKey: true,
+          always: async (context) =>
+            !context.acknowledged || (await (await find(context)).text()).includes('charges'),
+        },
+      },
+    }),
+    application({
       name: 'audits',
       actions: { order },
       invariants: {
