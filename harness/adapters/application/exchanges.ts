@@ -26,7 +26,10 @@ export interface Request {
   node?: string | undefined;
   /** The path and query to which the request was first redirected, if they differ from its own. */
   redirectedTo?: string | undefined;
-  /** True if a response had the header `Retry-After`, spoke of a rate limit, or redirected the request to a page about an outage. */
+  /**
+   * True if a response had the header `Retry-After`, spoke of a rate limit, or redirected the request to a page about an
+   * outage.
+   */
   isPostponed?: boolean;
   /** True if the response had a successful status, but its body reported an error, as in GraphQL. */
   hasErrorInBody?: boolean;

@@ -144,7 +144,7 @@ function conflictBehind(error: unknown, exchanges: Exchanges): Conflict | undefi
   );
 }
 
-/** Returns whether a function was prepared for a refusal, and has failed a comparison of something else than its status. */
+/** Returns whether a function was prepared for a refusal, and has failed a comparison of something other than its status. */
 const looksPast = (refusal: EndedRequest, error: unknown, exchanges: Exchanges): error is AssertionError =>
   (exchanges.inspected.has(refusal.message) || exchanges.hasAccepted(refusal)) &&
   isFailedAssertion(error) &&
