@@ -233,7 +233,7 @@ export const TROUBLES: readonly Trouble[] = [
   doubts(
     'one-job-loops',
     { ...JOBS, time: '12s', onlyFaults: [0] },
-    /it had succeeded 2 times/,
+    /No fault explains/,
     'After a restart, the completion of one job is never stored, so that it runs again after every lease.',
   ),
   doubts(

@@ -215,6 +215,19 @@ describe('a job that has not run', () => {
   });
 });
 
+test.for([
+  [[9200], true],
+  [[9200, 11_300], true],
+  [[9200, 11_300, 13_400, 15_500], 'unknown'],
+] as const)('a fault that ends at 9 s explains repeats at %j ms: %s', async ([repeats, expected]) => {
+  const steps = [
+    add(2600, 2610, [{ id: 'a' }]),
+    ...[2700, ...repeats].map((at) => attempt(at, at + 10, 'a')),
+  ];
+  const { valid } = await judge([...steps, ...PROBE], {}, [{ from: 3e9, to: 9e9 }]);
+  expect(valid).toBe(expected);
+});
+
 describe('compared with a search through all executions of a correct queue', () => {
   /**
    * Times are multiples of 100 ms, and durations are odd multiples of 50 ms, so that no case falls within the checker's

@@ -181,6 +181,7 @@ class JobCheck {
     const lateStart = this.#checkWithdrawals();
     const reason = this.#checkLosses() ?? lateStart;
     this.#checkBulk();
+    for (const lifecycle of this.#excused.keys()) this.#checkEndlessRepetition(lifecycle);
     const [doubt] = this.#doubts;
     const idle = this.#checkWorkers();
     const others = new Set(this.#doubts.map(({ key }) => key)).size - 1;
@@ -246,7 +247,6 @@ class JobCheck {
       );
     }
     for (const what of found) this.#seen[what]++;
-    if (!isReported) this.#checkEndlessRepetition(lifecycle);
   }
 
   /**
