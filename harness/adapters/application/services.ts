@@ -244,6 +244,7 @@ export function servicesFor(
       exchanges.failed(request, error);
       throw error;
     }
+    // Numbers are removed, because a 429 in the body may be an id.
     request.isPostponed ||= status >= 400 && soundsLikeRateLimit(text.replaceAll(/\d/g, ''));
     if (status < 300 && !soundsLikeMissing(text)) Object.assign(request, errorIn(json, !isRead(request)));
     exchanges.answered(

@@ -70,6 +70,7 @@ test.for<[string, boolean]>([
   ['echo "the connection was refused twice: ECONNREFUSED"; exit 1', false],
   ['echo "retrying: Connection refused"; echo "k14 has the total 0"; exit 1', true],
   ['echo "retrying: Connection refused"; echo "giving up on k14"; exit 1', false],
+  ['echo "k14 is still unpaid, giving up"; exit 1', true],
   ['echo "ERROR 409: Conflict."; exit 1', false],
   [`printf '  File "a.py", line 3\\n    assert get(timeout=5) == 7\\nAssertionError\\n'; exit 1`, true],
   [`printf '  File "a.py", line 3\\n    assert get() == 7\\nTimeoutError\\n'; exit 1`, false],

@@ -125,7 +125,7 @@ const UNREACHABLE = new RegExp(
 const FAILED_REQUEST = new RegExp(
   [
     /connect(?!ed)|(dis|not |n’t |n't )connected|time(d |-)?out|deadline|unavailable|unreachable|refused|broken pipe/,
-    /socket|\bEOF\b|\bno (reply|response|answer)|\bcurl: \(|HTTP ?Error|shutting down|starting up|try again|g(ave|iving) up/,
+    /socket|\bEOF\b|\bno (reply|response|answer)|\bcurl: \(|HTTP ?Error|shutting down|starting up|try again/,
     new RegExp(`\\b(got|returned|answered|HTTP|code|ERROR) (000|50[0234]|${ROUTINE_STATUS})\\b`),
   ]
     .map(({ source }) => source)
@@ -187,15 +187,21 @@ const WRONG_OUTCOME = /\b(twice|more than once|duplicated|mismatch|differs?)\b/i
 /** Matches the report of a failed request that the command has gone on to repeat. */
 const RETRIES = /\bretrying\b|\bwill retry\b/i;
 
+/** Returns whether a command has gone on to something else after the line at this index, rather than giving up. */
+const goesOnAfter = (lines: readonly string[], index: number): boolean =>
+  index < lines.length - 1 && !/g(ave|iving) up/i.test(lines.at(-1) ?? '');
+
 /** Matches the line after which Python or Node quotes a line of the program, whose words say nothing about the error. */
 const BEFORE_SOURCE = /^\s*File ".*", line \d+|^(file:\/\/)?\/\S+:\d+$/;
 
 /**
  * Returns whether a driver command that has failed says that it saw something wrong, rather than that a request did not
- * succeed. The last words of such a command are a message of its own. A command that gives up because of a 404 has seen something wrong too.
+ * succeed. The last words of such a command are a message of its own. A command that gives up because of a 404 has
+ * seen something wrong too.
  *
  * @param isUsual returns whether the command also prints this line when it succeeds
- * @param printsErrors whether the command is known to say so when a request fails, in which case the exit code 1 needs no message
+ * @param printsErrors whether the command is known to say so when a request fails, in which case the exit code 1
+ * needs no message
  */
 export function reportsProblem(
   { code, lastWords }: Ending,
@@ -204,7 +210,7 @@ export function reportsProblem(
 ): boolean {
   const lines = lastWords.flatMap((words) =>
     words.filter(
-      (line, i) => !BEFORE_SOURCE.test(words[i - 1] ?? '') && !(RETRIES.test(line) && i < words.length - 1),
+      (line, i) => !BEFORE_SOURCE.test(words[i - 1] ?? '') && !(RETRIES.test(line) && goesOnAfter(words, i)),
     ),
   );
   const searched = lines.map(searchedPartOf);

@@ -251,7 +251,7 @@ class JobCheck {
 
   /**
    * A fault explains why the queue has missed the end of an attempt. It does not explain a job that goes on to succeed
-   * again and again, a lease apart, while no fault is active.
+   * repeatedly, for longer than a lease, while no fault is active.
    */
   #checkEndlessRepetition({ id, add, attempts }: JobLifecycle): void {
     const successes = attempts.filter(({ output }) => output === 'done').slice(-ENDLESS);
