@@ -273,7 +273,6 @@ export const OPTIONS = {
     '--quorum <lost>',
     oneOf('never', 'always', 'mix'),
     'whether faults may take down a majority of the nodes: never, always or mix (default: mix, unless the system needs another)',
-    { usual: 'mix' },
   ),
   outages: row(
     'faults',
