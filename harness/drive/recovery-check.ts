@@ -175,21 +175,27 @@ export class RecoveryCheck {
     const outages = plan.outages && isStore && !system.needsEveryNode ? await this.#nodesToKill() : [];
     const isWell =
       (!isStore || this.#lastWriteAt > this.#healedAt) &&
-      !this.#needsMoreCalls &&
+      !this.#needsMoreCalls(plan.outages === true) &&
       this.#suspicions.length === 0 &&
       !this.#mayStillErr;
     if (outages.length === 0 && isWell) return;
     const seconds = this.#extended(isStore ? recoverySeconds : (this.#aftermathNs + pastAftermathNs) / 1e9);
     let problems: readonly Suspicion[] = [];
+    const untilWell = async (isThorough: boolean): Promise<boolean> => {
+      problems = await this.#untilAllWork(seconds, isThorough);
+      return await this.#until(() => !this.#mayStillErr);
+    };
     let mayWork = await this.#withLoad(phase, source, async () => {
       if (hasFaults && isStore && !(await this.#acknowledgesWrite(seconds))) {
         this.recordFailure(`no write succeeded within ${seconds} s after all faults were healed`);
         return false;
       }
-      for (const node of outages) if (!(await this.#toleratesLossOf(node))) return false;
       if (!isStore) await this.#until(() => !working.hasUntried, slowCallSeconds);
-      problems = await this.#untilAllWork(seconds);
-      return await this.#until(() => !this.#mayStillErr);
+      // An outage restarts each node, which would cure whatever the faults have left broken in its memory.
+      if (outages.length > 0 && !(await untilWell(false))) return false;
+      if (problems.length > 0) return true;
+      for (const node of outages) if (!(await this.#toleratesLossOf(node))) return false;
+      return await untilWell(plan.outages === true);
     });
     // Requests that hang become errors only at their deadlines, which may pass while the load is ending.
     while (mayWork && this.#mayStillErr)
@@ -282,11 +288,11 @@ export class RecoveryCheck {
   }
 
   /** True if too little has been tried since the faults were healed to tell whether it works. */
-  get #needsMoreCalls(): boolean {
-    const { plan, working, workload, time } = this.#request;
+  #needsMoreCalls(isThorough: boolean): boolean {
+    const { working, workload, time } = this.#request;
     if (this.#healedAt === -Infinity || this.#isShrunk) return false;
     const elapsed = time.now() - Math.max(this.#began, this.#healedAt);
-    const { operations, ns } = plan.outages ? calm.thorough : calm.usual;
+    const { operations, ns } = isThorough ? calm.thorough : calm.usual;
     if (!workload.hasProperties) return working.withoutError < operations && elapsed < ns;
     const since = elapsed < untriedMs * 1e6 ? -Infinity : time.now() - untriedMs * 1e6;
     return (
@@ -301,14 +307,14 @@ export class RecoveryCheck {
   }
 
   /** Waits until everything works again. Returns the problems that remain after the given time. */
-  async #untilAllWork(seconds: number): Promise<readonly Suspicion[]> {
+  async #untilAllWork(seconds: number, isThorough: boolean): Promise<readonly Suspicion[]> {
     const { plan, workload, time } = this.#request;
     const began = time.now();
     const isTried = ({ failedAt, name }: Suspicion): boolean =>
       time.now() < Math.max(name === undefined ? 0 : began, failedAt) + (plan.deadlineMs + untriedMs) * 1e6;
     const isLasting = ({ isSignificant, failedAt, since }: Suspicion): boolean =>
       isSignificant && failedAt >= Math.max(since, this.#healedAt) + this.#aftermathNs;
-    const allWork = (): boolean => !this.#needsMoreCalls && !this.#suspicions.some(isTried);
+    const allWork = (): boolean => !this.#needsMoreCalls(isThorough) && !this.#suspicions.some(isTried);
     if (!(await this.#until(allWork, seconds))) return [];
     return this.#suspicions.filter((one) => {
       // A key that stays locked counts even if the workload has moved on to other keys.

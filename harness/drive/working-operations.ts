@@ -437,12 +437,12 @@ function tooFewNodes(name: string, { anywhere, byNode }: Kind, healedAt: number)
   const hasWorked = anywhere.lastSuccess > -Infinity;
   if (!hasWorked && !anywhere.hasErred) return undefined;
   // Clients that are connected do not connect again, so the failures of a single client would look like a series.
-  const hasStopped =
-    name !== CONNECT &&
-    anywhere.failures >= STOPPED.failures &&
-    anywhere.failedAt > anywhere.lastSuccess + STOPPED.ns;
+  const hasStopped = ({ failures, failedAt, lastSuccess }: Outcomes): boolean =>
+    name !== CONNECT && failures >= STOPPED.failures && failedAt > lastSuccess + STOPPED.ns;
   const failing = [...byNode].filter(
-    ([, { lastSuccess, lastFailure }]) => (hasStopped || lastSuccess < healedAt) && lastSuccess < lastFailure,
+    ([, one]) =>
+      (hasStopped(anywhere) || hasStopped(one) || one.lastSuccess < healedAt) &&
+      one.lastSuccess < one.lastFailure,
   );
   const outcomes = failing.map(([, one]) => one).toSorted((a, b) => b.failedAt - a.failedAt);
   const [latest] = outcomes;

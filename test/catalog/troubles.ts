@@ -21,6 +21,13 @@ const { lease, backoff, within } = QUEUE_PROMISES;
 const JOBS = { ...RESTARTS, workload: 'jobs', rate: 20, with: { lease, backoff, within } } as const;
 const LONG_JOBS = { ...JOBS, with: { lease, backoff, within: 8000, work: 2 * lease } } as const;
 const LATE_FAULT = { time: '12s', nemesisInterval: '6s' } as const;
+const OUTAGES = {
+  ...RESTARTS,
+  nemesis: 'kill:one',
+  nemesisInterval: '500ms',
+  onlyFaults: [1],
+  outages: true,
+} as const;
 const SWARM = { ...CALM, nemesis: 'swarm', time: '90s', rate: 30 } as const;
 const UNEXPLAINED = /no fault explains/;
 
@@ -140,6 +147,19 @@ export const TROUBLES: readonly Trouble[] = [
     RESTARTS,
     /did not succeed at n3/,
     'After a restart, one node refuses everything for good.',
+  ),
+  doubts(
+    'stuck-until-restart',
+    OUTAGES,
+    /did not succeed at n3/,
+    'After a restart, one node refuses everything until it is restarted again, as `--outages` would do.',
+  ),
+  doubts('node-stops', CALM, /did not succeed at n3/, 'After 3 s, one node refuses everything for good.'),
+  doubts(
+    'node-stops',
+    EARLY_RESTART,
+    /did not succeed at n3/,
+    'One node works for 3 s after a restart, and then refuses everything for good.',
   ),
   doubts(
     'key-stays-locked',

@@ -156,6 +156,9 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       if (trouble === 'turns-away-briefly' && wasRestarted && upMs() < 8000 && random.below(2) === 0)
         throw new NotApplied('status 503');
       if (trouble === 'node-stays-dead' && wasRestarted && id === 'n3') throw new NotApplied('unavailable');
+      if (trouble === 'stuck-until-restart' && id === 'n3' && starts.items.length === 2)
+        throw new NotApplied('unavailable');
+      if (trouble === 'node-stops' && id === 'n3' && upMs() > 3000) throw new NotApplied('unavailable');
       if (trouble === 'relapses' && wasRestarted && upMs() > 1500 && random.below(4) === 0)
         throw new Error('internal error');
       if (trouble === 'fills-up' && f !== 'read' && upMs() > 3000)
