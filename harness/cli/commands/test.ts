@@ -9,9 +9,7 @@ import { parseOptions, TIME_MS } from '../../plan/test-options.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
 import type { Observer } from '../../run/run-test.ts';
 import { usableProcessors } from '../../run/scheduler.ts';
-import { testSystem } from '../../run/test-system.ts';
 import { printError } from '../../support/output.ts';
-import { RunPrinter } from '../print.ts';
 import { openProgressView, restartInNamespaces, type ProgressView } from '../progress-view.ts';
 import type { TestFlags } from '../test-command.ts';
 
@@ -20,6 +18,9 @@ export async function test(system: string, { json, quiet = false, ...given }: Te
   const options = withRuntimeOf(system, parseOptions(given));
   await using view = await openProgressView({ quiet });
   await prepareProcess({ system, options }, view);
+  // The engine is loaded only now, because the process may have been restarted.
+  const { testSystem } = await import('../../run/test-system.ts');
+  const { RunPrinter } = await import('../print.ts');
   const isRealSwarm = isSwarm(options.nemesis) && options.runtime !== 'sim';
   const known = isRealSwarm ? acceptedSignatures((await readConfig(options.config)).known) : [];
   const printer = new RunPrinter({ json });
