@@ -16,7 +16,7 @@ import {
   ROLES,
   selectCommands,
 } from './schedule.ts';
-import { commandsIn, servicesNamedIn } from './templates.ts';
+import { commandsIn, printsErrors, servicesNamedIn } from './templates.ts';
 
 test('commands run only beside those that their roles allow', () => {
   const names = fc.subarray(ROLES.flatMap((role) => [`${role}_a`, `${role}_b`]));
@@ -197,4 +197,20 @@ test.each([
   writeFileSync(join(folder, 'parallel_driver_order'), script);
   const replicas = ['api-1', 'api-2'].map((name) => ({ name, replicaOf: 'api' }));
   expect(servicesNamedIn(folder, [...replicas, { name: 'my-db' }, { name: 'mail' }])).toEqual(expected);
+});
+
+test.for<[string, boolean]>([
+  ['curl -fsS "$URL" | jq -e .paid', true],
+  ['curl --fail \\\n  --silent --show-error "$URL"', true],
+  ['curl -f "$URL"', true],
+  ['curl -sf "$URL"', false],
+  ['curl -sS -w "%{http_code}" "$URL"', false],
+  ['curl -fsS "$URL"; curl -fs "$URL"', false],
+  ['curl -fsS "$URL" 2> /dev/null', false],
+  ['python3 order.py', false],
+])('whether the script `%s` evidently prints the errors of its requests: %s', ([script, expected]) => {
+  const folder = mkdtempSync(join(tmpdir(), 'labrys-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  writeFileSync(join(folder, 'driver'), script);
+  expect(printsErrors(join(folder, 'driver'))).toBe(expected);
 });

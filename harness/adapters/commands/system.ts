@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import type {
   AdapterCall,
   Call,
@@ -38,6 +39,7 @@ import {
   commandsIn,
   containerTemplate,
   localTemplate,
+  printsErrors,
   type CommandsRun,
   servicesNamedIn,
   type CommandCall,
@@ -81,7 +83,8 @@ async function startCommands(run: CommandsRun, folder: string | undefined): Prom
           run,
         );
   const selection = selectCommands([...template.keys()], run.random.fork('commands'));
-  const executions = resources.use(new Executions(run, template, options.wait * 1000));
+  const loud = selection.drivers.filter((name) => folder !== undefined && printsErrors(join(folder, name)));
+  const executions = resources.use(new Executions(run, template, options.wait * 1000, loud));
   if (selection.first !== undefined) await executions.first(selection.first);
   const names = [...selection.drivers, ...selection.checks];
   const named =
@@ -168,12 +171,15 @@ class Executions implements AsyncDisposable {
   readonly #usualLines = new Set<string>();
   /** The commands that have printed an error when they could not reach a service. */
   readonly #haveReportedOutage = new Set<string>();
+  /** The drivers whose text shows that they would do so. */
+  readonly #loud: readonly string[];
   readonly #replicas: ReadonlyMap<string, Replicas>;
   /** The time since which each final check has failed in every execution, in nanoseconds. */
   readonly #failingSince = new Map<string, number>();
 
-  constructor(run: CommandsRun, template: Template, waitMs: number) {
+  constructor(run: CommandsRun, template: Template, waitMs: number, loud: readonly string[]) {
     this.#run = run;
+    this.#loud = loud;
     this.#template = template;
     this.#waitMs = waitMs;
     this.#replicas = new Map([...template.keys()].filter(isDriver).map((name) => [name, new Replicas()]));
@@ -258,7 +264,7 @@ class Executions implements AsyncDisposable {
       reportsProblem(
         ending,
         (line) => this.#usualLines.has(withoutNumbers(line)),
-        this.#haveReportedOutage.has(name),
+        this.#haveReportedOutage.has(name) || this.#loud.includes(name),
       );
     const mayBeRequest = kind !== 'late' && kind !== 'broken' && !isProblem;
     const isNormal = mayBeRequest && isRefused;

@@ -171,6 +171,20 @@ export function servicesNamedIn(
 }
 
 /**
+ * Returns whether a script evidently prints an error whenever one of its requests fails. That is the case if it uses
+ * `curl`, always with `--fail` and without hiding its errors, and never discards stderr.
+ */
+export function printsErrors(path: string): boolean {
+  if ((statSync(path, { throwIfNoEntry: false })?.size ?? Infinity) > MAX_SCRIPT_BYTES) return false;
+  const text = readFileSync(path, 'latin1').replaceAll('\\\n', ' ');
+  const calls = text.match(/\bcurl\b[^\n|;]*/g) ?? [];
+  const isLoud = (call: string): boolean =>
+    / (-[a-zA-Z]*f|--fail)/.test(call) &&
+    (/ (-[a-zA-Z]*S|--show-error)/.test(call) || !/ (-[a-zA-Z]*s|--silent)/.test(call));
+  return calls.length > 0 && calls.every(isLoud) && !/[2&]>/.test(text);
+}
+
+/**
  * Returns the environment variables that give the addresses of the services. For a service named `db`,
  * `LABRYS_ADDRESS_DB` refers to its first port, and each port also has a variable such as `LABRYS_ADDRESS_DB_5432`.
  * If the service has replicas, they refer to `replica` if that is one of them, and otherwise to the first.
