@@ -2,7 +2,13 @@ import type { Operations } from 'knossos-js';
 import type { Phase } from '../record/plan.ts';
 import type { OperationGenerator } from '../workload.ts';
 import type { Node } from '../runtime.ts';
-import { aftermathOf, isNoAnswer, LATE_ANSWER_NS, soundsLikeRateLimit } from '../support/error-kinds.ts';
+import {
+  aftermathOf,
+  isNoAnswer,
+  LATE_ANSWER_NS,
+  soundsLikeRateLimit,
+  soundsLikeRecovery,
+} from '../support/error-kinds.ts';
 import type { ClientPrograms } from './client-programs.ts';
 import type { Nemesis } from './nemesis.ts';
 import { extendedWhileBusy, isOverloaded } from './ready.ts';
@@ -445,8 +451,10 @@ export class RecoveryCheck {
     const writesWithin = async (limit: number): Promise<boolean> =>
       !(await this.#until(hasWritten, limit)) || hasWritten();
     if (await writesWithin(seconds)) return true;
-    const isLimited = this.#suspicions.some(({ failure }) => soundsLikeRateLimit(failure.message));
-    if (isLimited && (await writesWithin(gentle.rounds * gentle.seconds))) return true;
+    const asksToWait = this.#suspicions.some(
+      ({ failure: { message } }) => soundsLikeRateLimit(message) || soundsLikeRecovery(message),
+    );
+    if (asksToWait && (await writesWithin(gentle.rounds * gentle.seconds))) return true;
     this.#mayBeClient ||= this.#request.programs?.hasFailedSince(since) === true;
     return false;
   }

@@ -48,6 +48,11 @@ export const soundsLikeRateLimit = saying(/\b429\b|too many requests|rate.?limit
 export const soundsLikeComeBackLater = (message: string): boolean =>
   soundsLikeRateLimit(message) || saying(/\b50[234]\b/)(message);
 
+/** Returns whether an error message says that a service is still getting ready to serve. */
+export const soundsLikeRecovery = saying(
+  /safe.?mode|maintenance|recovering|in recovery|replay|loading|starting up|warming|catching up|grace/i,
+);
+
 /** Returns whether an error message speaks of a lock that somebody else holds. */
 export const soundsLikeLock = saying(/(?<![a-z])(dead)?lock|(?<![a-z])busy(?![a-z])/i);
 

@@ -28,6 +28,7 @@ const OUTAGES = {
   onlyFaults: [1],
   outages: true,
 } as const;
+const TWO_RESTARTS = { ...RESTARTS, time: '12s', nemesisInterval: '2s', onlyFaults: [0, 1] } as const;
 const SWARM = { ...CALM, nemesis: 'swarm', time: '90s', rate: 30 } as const;
 const UNEXPLAINED = /no fault explains/;
 
@@ -90,6 +91,14 @@ export const TROUBLES: readonly Trouble[] = [
     /no answer/,
     'After a restart, one request in seven is never answered.',
   ),
+  passes('safe-mode-ends', TWO_RESTARTS, 'After a second restart, the store refuses writes for 35 s.'),
+  {
+    name: 'safe-mode-stays',
+    about: 'After a second restart, the store refuses writes for good.',
+    options: TWO_RESTARTS,
+    verdict: 'violation',
+    says: /no write succeeded/,
+  },
   doubts('never-writes', RESTARTS, /no write succeeded/, 'Every write is refused from the start.'),
   doubts(
     'fills-up',

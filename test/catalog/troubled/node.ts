@@ -159,6 +159,9 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       if (trouble === 'stuck-until-restart' && id === 'n3' && starts.items.length === 2)
         throw new NotApplied('unavailable');
       if (trouble === 'node-stops' && id === 'n3' && upMs() > 3000) throw new NotApplied('unavailable');
+      const safeModeMs = { 'safe-mode-ends': 35_000, 'safe-mode-stays': Infinity }[trouble ?? ''] ?? 0;
+      if (starts.items.length > 2 && f !== 'read' && upMs() < safeModeMs)
+        throw new NotApplied('the store is in safe mode');
       if (trouble === 'relapses' && wasRestarted && upMs() > 1500 && random.below(4) === 0)
         throw new Error('internal error');
       if (trouble === 'fills-up' && f !== 'read' && upMs() > 3000)
