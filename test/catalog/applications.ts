@@ -427,6 +427,51 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     verdict: 'undecided',
     says: /expected 200, but got 404/,
   },
+  ...['banners', 'trackers'].flatMap((workload) => [
+    {
+      behavior: 'forgets-charges',
+      workload,
+      about: 'Just after a restart, an order shows no charge, and an optional request that follows fails.',
+      restarts: true as const,
+      verdict: 'undecided' as const,
+      says: /expected 1, but got 0/,
+    },
+    {
+      behavior: 'plain',
+      workload,
+      about: 'Just after a restart, only that optional request fails.',
+      restarts: true as const,
+      verdict: 'pass' as const,
+    },
+  ]),
+  {
+    behavior: 'loses-route',
+    about: 'While the database is down, a gateway answers everything with “404 page not found”.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /404 page not found/,
+  },
+  {
+    behavior: 'limits-mail',
+    workload: 'mail',
+    about: 'A final check drains a queue, and is repeated because one of its requests got 429.',
+    verdict: 'undecided',
+    says: /earlier evaluation may have changed the data/,
+  },
+  {
+    behavior: 'plain',
+    workload: 'mail',
+    about: 'That check is repeated at the second API server, where it finds the queue empty.',
+    verdict: 'undecided',
+    says: /earlier evaluation may have changed the data/,
+  },
+  {
+    behavior: 'drops-mail',
+    workload: 'mail',
+    about: 'The queue loses an element.',
+    verdict: 'violation',
+    says: /every confirmed order is mailed/,
+  },
   {
     behavior: 'assumes-delivery',
     about: 'The shop confirms an order if its connection to the database is reset, and requests are lost.',
@@ -901,6 +946,19 @@ echo "$LABRYS_KEY" >> "$LABRYS_STATE/confirmed"`,
     },
     verdict: 'undecided',
     says: /k\d+ has two numbers/,
+  },
+  {
+    behavior: 'drops-charge',
+    about:
+      'One order shows no charge while the database is paused now and then. The driver exits silently with 1.',
+    faults: { nemesis: 'pause:@db', nemesisInterval: '300ms' },
+    scripts: {
+      parallel_driver_order: `row=$(${ORDER}) || exit
+echo "$LABRYS_KEY" >> "$LABRYS_STATE/confirmed"
+[ "\${row#*'"charges":1'}" != "$row" ]`,
+    },
+    verdict: 'undecided',
+    says: /exit code 1/,
   },
   {
     behavior: 'misses-once',

@@ -11,7 +11,14 @@ import type { ActionCall, ActionContext, Application, SentRequest } from './type
 import { prerequisitesOf, type NamedInvariant } from './definition.ts';
 import { Exchanges } from './exchanges.ts';
 import { EVERY_REPLICA } from './generators.ts';
-import { DismissedFailures, evaluation, isNotApplied, Refused, resultOfAction } from './outcomes.ts';
+import {
+  DismissedFailures,
+  evaluation,
+  isNotApplied,
+  Refused,
+  resultOfAction,
+  SpoiledChecks,
+} from './outcomes.ts';
 import { EarlierResponses, isNormalRefusal, type OtherCalls } from './refusals.ts';
 import { reportRequests, UsualRedirects, type FunctionEnding } from './requests.ts';
 import { quote, Routes, servicesFor, UsedServices } from './services.ts';
@@ -74,6 +81,7 @@ export async function startApplication(
   await setUp(definition, run, services);
   const log = new CallLog();
   const dismissed = new DismissedFailures();
+  const spoiled = new SpoiledChecks();
   const responses = new EarlierResponses();
   const successes = new Map<string, number>();
   const oldSessions = new Map<string, OldSession | undefined>();
@@ -197,7 +205,10 @@ export async function startApplication(
           return String(key);
         },
       });
-      return await dismissed.check(invariant.name, exchanges, outcome);
+      const checked = dismissed.check(invariant.name, exchanges, outcome);
+      return await (invariant.kind === 'eventually'
+        ? spoiled.check(`${invariant.name} ${key}`, exchanges, checked)
+        : checked);
     };
     let ending: 'succeeded' | 'failed' = 'failed';
     try {

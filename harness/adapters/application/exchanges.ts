@@ -139,6 +139,13 @@ export class Exchanges {
     );
   }
 
+  /** Describes each write that has been accepted. The descriptions of identical writes are equal. */
+  get acceptedWrites(): readonly string[] {
+    return this.ended
+      .filter((one) => !isRead(one) && !isRefusal(one.status ?? 500) && !one.hasErrorInBody)
+      .map(idOf);
+  }
+
   /** Records a response. `answer` describes the request and the response for error messages. */
   answered(request: Request, status: number, answer: string): void {
     const id = identityOf(request);

@@ -114,6 +114,29 @@ function objectsToLaterAnswer(error: unknown, exchanges: Exchanges): error is As
   );
 }
 
+/**
+ * Returns whether a function has failed an assertion about a value that it had read before any of its requests failed.
+ * The failure cannot have changed that value. An empty expected value may stand in for the data that the function lacks.
+ */
+function objectsToEarlierAnswer(
+  error: unknown,
+  { ended, failure, statuses }: Exchanges,
+): error is AssertionError {
+  if (failure === undefined || !isFailedAssertion(error)) return false;
+  const failedAt = ended.findIndex(({ status = 0 }) => !statuses.has(status));
+  const source = ended.findLastIndex((one) => contains(one, error.actual));
+  return (
+    source !== -1 &&
+    source < failedAt &&
+    !withholdsData(ended[source] as EndedRequest) &&
+    typeof error.actual === typeof error.expected &&
+    Boolean(error.expected)
+  );
+}
+
+const beforeFailure = (error: AssertionError): Error =>
+  new Inexcusable(`an assertion failed on data from before a failed request: ${describeAssertion(error)}`);
+
 /** Returns whether a number or a word is the status of a response, or occurs in its body. */
 const contains = ({ status, message }: EndedRequest, value: unknown): boolean =>
   (typeof value === 'number' || (typeof value === 'string' && value !== '')) &&
@@ -165,14 +188,21 @@ function withholdsData(request: EndedRequest): boolean {
   );
 }
 
+/** Matches the bodies with which Traefik, the Kubernetes ingress and other gateways say that they have no backend. */
+const NO_ROUTE = /404 page not found|default backend|no route|no such app|unable to identify proxy/i;
+
+/** Returns whether a 404 may come from a gateway whose backend is down, rather than from a service that lacks some data. */
+const mayLackRoute = ({ status, message }: EndedRequest): boolean => status === 404 && NO_ROUTE.test(message);
+
 /**
  * Returns an error if a failed check may have relied on a request that was not carried out, because the request was
  * repeated or refused. That is no violation, but no fault excuses it either. A refusal leaves no doubt only if
  * the check has gone on to read some other data, and has compared that.
  *
  * @param seen describes how the check has failed
+ * @param isFinal whether the system has had time to recover
  */
-function doubtAbout(seen: string, error: unknown, exchanges: Exchanges): Error | undefined {
+function doubtAbout(seen: string, error: unknown, exchanges: Exchanges, isFinal = false): Error | undefined {
   if (exchanges.hasRetried) return new Inexcusable(`after a repeated request, ${seen}`);
   const last = exchanges.ended.at(-1) as EndedRequest;
   const isHarmless = (refusal: EndedRequest): boolean =>
@@ -180,7 +210,9 @@ function doubtAbout(seen: string, error: unknown, exchanges: Exchanges): Error |
     !withholdsData(last) &&
     looksPast(refusal, error, exchanges) &&
     !contains(refusal, error.actual);
-  const cause = exchanges.ended.findLast((one) => withholdsData(one) && !isHarmless(one));
+  const cause = exchanges.ended.findLast(
+    (one) => (withholdsData(one) && !isHarmless(one)) || (!isFinal && mayLackRoute(one)),
+  );
   return cause && new Inexcusable(`${cause.message}, which may be why ${seen}`);
 }
 
@@ -210,6 +242,7 @@ export async function resultOfAction(
     if (damage !== undefined && !isFailedAssertion(error)) throw damage;
     if (isAboutOtherData(error, exchanges) && failure !== undefined && exchanges.failedWrite === undefined)
       throw new Inexcusable(`after a failed read, an assertion failed: ${describeAssertion(error)}`);
+    if (objectsToEarlierAnswer(error, exchanges)) throw beforeFailure(error);
     // The action lacked some data, or its request conflicted with another one, so its own error proves nothing.
     if (failure !== undefined && (isFailedAssertion(error) || isMistake(error)))
       throw failure instanceof StatusError ? refused(failure) : (failure as Error);
@@ -261,7 +294,7 @@ export async function resultOfAction(
  * unreachable.
  */
 export async function evaluation(
-  { check }: Pick<NamedInvariant, 'check'>,
+  { check, kind }: Pick<NamedInvariant, 'check'> & Partial<Pick<NamedInvariant, 'kind'>>,
   exchanges: Exchanges,
   context: InvariantContext,
 ): Promise<Evaluation> {
@@ -281,6 +314,7 @@ export async function evaluation(
       throw new Inexcusable(
         `after it had caught the error of a read, ${describeAssertion(error)}; ${exchanges.lastAnswers.at(-1)}`,
       );
+    if (objectsToEarlierAnswer(error, exchanges)) throw beforeFailure(error);
     if (isFailedAssertion(error)) problem = describeAssertion(error);
     else if (exchanges.failure !== undefined) problem = '';
     else if (conflictBehind(error, exchanges)) problem = quote(String(error));
@@ -306,7 +340,7 @@ export async function evaluation(
     throw new (isRoutine(conflict.status) ? NotApplied : ExpectedError)(conflict.message);
   }
   const violated = [problem, ...exchanges.lastAnswers].join('; ');
-  const doubt = doubtAbout(violated, error, exchanges);
+  const doubt = doubtAbout(violated, error, exchanges, kind === 'eventually');
   if (doubt) throw doubt;
   return { violated };
 }
@@ -333,6 +367,30 @@ export class DismissedFailures {
       seen.failure = undefined;
       throw new Inexcusable(`${failure}, after a response that it normally accepts: ${last.message}`);
     });
+  }
+}
+
+/**
+ * A final check may change the data, for example by draining a queue, and may not expect to be repeated. This class
+ * withdraws the violation of a check that an earlier evaluation may have spoiled in this way.
+ */
+export class SpoiledChecks {
+  readonly #spoiled = new Set<string>();
+
+  /** Resolves like `outcome`, which is an evaluation of the check `id`, unless its violation has to be withdrawn. */
+  async check(id: string, exchanges: Exchanges, outcome: Promise<Evaluation>): Promise<Evaluation> {
+    const found = await outcome.catch((error: unknown) => {
+      if (exchanges.acceptedWrites.length > 0) this.#spoiled.add(id);
+      throw error;
+    });
+    if (found !== true && this.#spoiled.has(id))
+      throw new Inexcusable(
+        `an earlier evaluation may have changed the data, which may be why ${found.violated}`,
+      );
+    // A single `POST` is often a search, but one that is repeated probably consumes something.
+    const { acceptedWrites } = exchanges;
+    if (found === true && new Set(acceptedWrites).size < acceptedWrites.length) this.#spoiled.add(id);
+    return found;
   }
 }
 

@@ -52,11 +52,16 @@ function database() {
     fsyncSync(journal);
     rows.set(key, row);
   };
+  const taken = new Set();
   let workerSeenAt = performance.now();
   return (_, __, verb, key) => {
     if (verb === 'heartbeat') return [200, (workerSeenAt = performance.now())];
     if (verb === 'worker') return [200, performance.now() - workerSeenAt < 500];
     const row = rows.get(key);
+    if (verb === 'take') {
+      const [next] = rows.keys().filter((one) => !taken.has(one));
+      return [200, next === undefined ? null : (taken.add(next), next)];
+    }
     if (verb === 'count') return [200, rows.size];
     if (verb === 'insert' && !row) put(key, { number: rows.size, charges: 1 });
     if (verb === 'charge') put(key, { number: row?.number ?? rows.size, charges: (row?.charges ?? 0) + 1 });
@@ -155,6 +160,7 @@ function api() {
         lockedUntil.set(key, performance.now() + (LOCK_MS[behavior] ?? 0));
         throw error;
       });
+      if (behavior === 'drops-charge' && row.number === 25) return [status, { charges: 0 }];
       if (behavior === 'redirects') return [303, '', { location: `/orders/${key}` }];
       return [status, behavior === 'renumbers' && isBack(1000) ? { number: writes } : row];
     } finally {
@@ -174,6 +180,7 @@ function api() {
     if (behavior === 'cuts-off' && isBack(1000)) return ['cut off', '{"number":'];
     if (behavior === 'misdirects' && isBack(1000)) return [421, 'try another server'];
     if (behavior === 'starts-cold' && isBack(1000)) return [404, 'no such order'];
+    if (behavior === 'forgets-charges' && isBack(1000)) return [200, { charges: 0 }];
     if (behavior === 'garbles' && isBack(1000)) return [200];
     const idleMs = performance.now() - lastWrite;
     if (behavior === 'hides-old-orders' && row.newer > 10) return [404, 'no such order'];
@@ -248,6 +255,10 @@ function api() {
     // The first call with a key places an order, and the second one pays for it.
     if (resource === 'rpc' && !seen.has(key)) return (seen.add(key), await ask('insert', key));
     if (resource === 'rpc') return ++requests % 5 === 0 ? [409, 'a conflict'] : await ask('charge', key);
+    if (resource === 'mail' && behavior === 'limits-mail' && ++requests === 3) return [429, 'slow down'];
+    if (resource === 'mail' && behavior === 'drops-mail' && ++requests === 3) await ask('take');
+    if (resource === 'mail') return await ask('take');
+    if (resource === 'banners') return isBack(1000) ? [503, 'warming up'] : [200, 'sale'];
     if (resource === 'reservations') return [409, 'it is reserved already'];
     if (resource === 'count')
       return behavior === 'one-miscounts' && name === 'api2' ? [200, 0] : await ask('count');
@@ -307,6 +318,7 @@ createServer(async ({ method, url, headers }, response) => {
     else if (status === 'cut off') response.socket.end(`HTTP/1.0 200 OK\r\n\r\n${body}`);
     else response.writeHead(status, more).end(JSON.stringify(body));
   } catch {
+    if (behavior === 'loses-route') return void response.writeHead(404).end('404 page not found');
     response.writeHead(behavior === 'blames-dependency' ? 424 : 503).end('the database cannot be reached');
   }
 }).listen(Number(port), host).keepAliveTimeout = 120_000;

@@ -30,6 +30,14 @@ async function redeem({ key, node, fetch }: Pick<ActionContext, 'key' | 'node' |
   assert.ok(accepted === 1, `it was redeemed ${accepted} times`);
 }
 
+/** Reads an order and then an optional banner, and asserts that the order was charged. */
+async function view(context: Pick<ActionContext, 'key' | 'node' | 'fetch'>, method: string): Promise<void> {
+  const { key, node, fetch } = context;
+  const { charges } = await rowOf(fetch(`http://${node}/orders/${key}`));
+  await fetch(`http://${node}/banners`, { method }).catch(() => {});
+  assert.equal(charges, 1);
+}
+
 const charged: Application['invariants'] = {
   'no order is charged twice': {
     forEachKey: true,
@@ -399,6 +407,36 @@ export default defineSystem({
           }),
       },
       invariants: charged,
+    }),
+    application({
+      name: 'banners',
+      actions: { order },
+      invariants: {
+        'a confirmed order is charged': {
+          forEachKey: true,
+          always: (context) => !context.acknowledged || view(context, 'GET'),
+        },
+      },
+    }),
+    application({
+      name: 'trackers',
+      actions: { order: async (context) => (await order(context), await view(context, 'POST')) },
+      invariants: charged,
+    }),
+    application({
+      name: 'mail',
+      actions: { order },
+      invariants: {
+        'every confirmed order is mailed': {
+          within: '1s',
+          async eventually({ node, fetch, calls }) {
+            const take = async () => await (await fetch(`http://${node}/mail`, { method: 'POST' })).json();
+            const mailed = new Set<unknown>();
+            for (let key = await take(); key !== null; key = await take()) mailed.add(key);
+            return calls().every(({ key, outcome }) => outcome !== 'ok' || mailed.has(key));
+          },
+        },
+      },
     }),
     application({ name: 'coupons', actions: { redeem }, invariants: charged }),
     application({
