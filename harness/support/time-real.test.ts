@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { realTime } from './time-real.ts';
+import { realTime, slowdownFromLoad } from './time-real.ts';
 
 test('time starts at 0 and is monotonic', () => {
   const time = realTime();
@@ -35,4 +35,8 @@ test('after a restart, time begins at 0 again, and the previous beginning is kno
   const moved = time.restart?.() ?? 0;
   expect(moved).toBeGreaterThanOrEqual(before);
   expect(time.now()).toBeLessThan(before);
+});
+
+test('a high load average counts only while the cores are hardly idle', () => {
+  expect([0, 0.1, 0.4].map((idleShare) => slowdownFromLoad(16, 2, idleShare))).toEqual([8, 8, 1]);
 });

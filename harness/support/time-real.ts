@@ -1,11 +1,11 @@
 import { readFileSync } from 'node:fs';
-import { availableParallelism, loadavg } from 'node:os';
+import { availableParallelism, cpus, loadavg } from 'node:os';
 import type { Time } from '../time.ts';
 
 /** Returns a `Time` that is based on this machine's monotonic clock, so setting the system clock does not affect it. */
 export function realTime(): Time {
   let began = performance.now();
-  const ownSlowdown = ownSlowdownMeter();
+  const [ownSlowdown, idleShare] = [ownSlowdownMeter(), idleShareMeter()];
   const after: Time['after'] = (ms, then) => {
     const timer = setTimeout(then, ms);
     return { cancel: () => clearTimeout(timer) };
@@ -17,9 +17,10 @@ export function realTime(): Time {
       began = performance.now();
       return Math.round((began - before) * 1e6);
     },
-    // The load average is the number of runnable processes over the last minute. It reacts slowly, and does not show
-    // that a control group has used up its quota, so this process's own experience counts too.
-    slowdown: () => Math.max(ownSlowdown(), (loadavg()[0] ?? 0) / availableParallelism()),
+    // The load average does not show that a control group has used up its quota, so this process's own experience
+    // counts too.
+    slowdown: () =>
+      Math.max(ownSlowdown(), slowdownFromLoad(loadavg()[0] ?? 0, availableParallelism(), idleShare())),
     after,
     sleep: (ms, signal) =>
       new Promise((resolve, reject) => {
@@ -33,6 +34,30 @@ export function realTime(): Time {
 }
 
 const METER_MS = 900;
+/** A machine is not short of CPU time while its cores are idle for at least this share of the time. */
+const IDLE_ENOUGH = 0.25;
+
+/**
+ * Returns how many processes share each core, according to the load average. That average lags by a minute, and counts
+ * threads that wait for a node's faulty disk, so it is ignored while the cores have time to spare.
+ */
+export const slowdownFromLoad = (load: number, processors: number, idleShare: number): number =>
+  idleShare >= IDLE_ENOUGH ? 1 : load / processors;
+
+/** Returns a function that tells which share of the time the machine's cores have recently been idle, or 0 if unknown. */
+function idleShareMeter(): () => number {
+  let before: { readonly at: number; readonly idleMs: number } | undefined;
+  let share = 0;
+  return () => {
+    const at = performance.now();
+    if (before && at < before.at + METER_MS) return share;
+    const cores = cpus();
+    const idleMs = cores.reduce((sum, { times }) => sum + times.idle / cores.length, 0);
+    if (before) share = (idleMs - before.idleMs) / (at - before.at);
+    before = { at, idleMs };
+    return share;
+  };
+}
 
 /**
  * Returns a function that estimates how many times longer this thread has recently needed for its work than it would on
