@@ -76,6 +76,8 @@ export interface Progress extends Counts {
   readonly waitingFor: readonly string[];
   /** Whether a check of the history so far has found a violation. */
   readonly hasViolation?: boolean;
+  /** Whether the run is ending early because of that violation. */
+  readonly isStopping?: boolean;
 }
 
 export interface DriveSummary {

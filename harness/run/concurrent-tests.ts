@@ -19,6 +19,8 @@ interface RunningTest {
   readonly child: Child | undefined;
   /** The wait for the load to begin. What the test uses can be measured only after that. */
   readonly starting: DisposableStack;
+  /** True if the test has found a violation, and is stopping because of it. */
+  isStopping?: boolean;
   ended: Promise<void>;
 }
 
@@ -33,6 +35,8 @@ export class ConcurrentTests implements AsyncDisposable {
   readonly #children: Child[] = [];
   readonly #freeBytes = process.availableMemory();
   readonly #failed = new AbortController();
+  /** The latest measurement. It is forgotten when another test begins its load, so that it admits only a few tests. */
+  #processorsPerTest: number | undefined;
 
   /**
    * @param observer It receives the progress of the oldest running test, and everything else from all tests.
@@ -54,19 +58,38 @@ export class ConcurrentTests implements AsyncDisposable {
     while (this.#running.length > 0) {
       const anyEnded = Promise.race(this.#running.map(({ ended }) => ended));
       const { stop, discard } = this.#signals;
-      if (!place || this.#running.some((one) => !one.place) || stop.aborted || discard.aborted) {
+      // A violation may end the swarm, so no test starts until it has been reported.
+      if (
+        !place ||
+        this.#running.some((one) => !one.place || one.isStopping) ||
+        stop.aborted ||
+        discard.aborted
+      ) {
         await anyEnded;
         continue;
       }
-      const starting = this.#running.filter((one) => !one.starting.disposed).length;
+      if (this.#hasRoom(place.isLight)) break;
+      const loaded = this.#running.length - this.#starting;
       const busyProcessors = await Promise.race([measureBusyProcessors(), anyEnded]);
-      if (busyProcessors === undefined) continue;
-      const freeBytes = process.availableMemory();
-      const areLight = this.#running.map((one) => one.place?.isLight === true);
-      const usage = { areLight, starting, busyProcessors, freeBytes, usedBytes: this.#freeBytes - freeBytes };
-      if (!discard.aborted && hasRoom(this.#processors, usage, place.isLight)) break;
+      if (busyProcessors !== undefined && loaded > 0) this.#processorsPerTest = busyProcessors / loaded;
     }
     this.#failed.signal.throwIfAborted();
+  }
+
+  get #starting(): number {
+    return this.#running.filter(({ starting }) => !starting.disposed).length;
+  }
+
+  #hasRoom(isNextLight: boolean): boolean {
+    const freeBytes = process.availableMemory();
+    const usage = {
+      areLight: this.#running.map(({ place }) => place?.isLight === true),
+      starting: this.#starting,
+      processorsPerTest: this.#processorsPerTest,
+      freeBytes,
+      usedBytes: this.#freeBytes - freeBytes,
+    };
+    return hasRoom(this.#processors, usage, isNextLight);
   }
 
   /** Starts a test. `onEnd` is not called if the test is discarded. */
@@ -77,6 +100,7 @@ export class ConcurrentTests implements AsyncDisposable {
         ? undefined
         : (this.#children.find((one) => isFree(one) && !one.call.$closed) ?? this.#newChild(request));
     const starting = new DisposableStack();
+    starting.defer(() => (this.#processorsPerTest = undefined));
     if (child) starting.use(waitingFor('the next test to start'));
     const test: RunningTest = { place, child, starting, ended: Promise.resolve() };
     this.#running.push(test);
@@ -111,6 +135,7 @@ export class ConcurrentTests implements AsyncDisposable {
     return (now) => {
       const test = this.#running.find(({ child }) => child === lane);
       test?.starting.dispose();
+      if (test && now.isStopping) test.isStopping = true;
       if (test === this.#running[0]) this.#observer.update?.(now);
     };
   }

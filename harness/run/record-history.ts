@@ -181,7 +181,8 @@ async function recordEvents(run: Running, recording: Recording): Promise<Recorde
             for (const annotate of untilReady ?? []) annotate();
             untilReady = undefined;
           },
-          onProgress: update && ((now) => update({ ...now, hasViolation })),
+          onProgress:
+            update && ((now) => update({ ...now, hasViolation, isStopping: violation.signal.aborted })),
           beforeLoad:
             beforeLoad &&
             (() =>

@@ -6,36 +6,42 @@ const [LIGHT, HEAVY] = [true, false];
 
 test.each([
   ['any test starts if none is running', 1, [], 5, HEAVY, true],
-  ['light tests share two cores', 2, [LIGHT, LIGHT], 0.8, LIGHT, true],
-  ['part of the cores stays free', 2, [LIGHT, LIGHT, LIGHT], 1.4, LIGHT, false],
+  ['light tests share two cores', 2, [LIGHT, LIGHT], 0.4, LIGHT, true],
+  ['the next test must fit too', 2, [LIGHT, LIGHT, LIGHT], 0.55, LIGHT, false],
   ['other programs count', 2, [LIGHT], 1.1, LIGHT, false],
   ['a heavy test waits for the light ones', 4, [LIGHT], 0.1, HEAVY, false],
   ['nothing joins a heavy test, even while it is idle', 4, [HEAVY], 0.1, LIGHT, false],
-  ['heavy tests share a large machine', 16, [HEAVY, HEAVY], 3, HEAVY, true],
-] as const)('%s', (_, processors, areLight, busyProcessors, isNextLight, expected) => {
-  const usage = { areLight, starting: 0, busyProcessors, usedBytes: GB, freeBytes: 8 * GB };
+  ['heavy tests share a large machine', 16, [HEAVY, HEAVY], 1.5, HEAVY, true],
+] as const)('%s', (_, processors, areLight, processorsPerTest, isNextLight, expected) => {
+  const usage = { areLight, starting: 0, processorsPerTest, usedBytes: GB, freeBytes: 8 * GB };
   expect(hasRoom(processors, usage, isNextLight)).toBe(expected);
 });
 
 test.each([
-  ['nothing is known about a test that is starting', [LIGHT], 0.1, false],
-  ['a test may start while another waits for its nodes', [LIGHT, LIGHT], 0.5, true],
-  ['room is kept for a test that is starting', [LIGHT, LIGHT], 0.7, false],
-])('%s', (_, areLight, busyProcessors, expected) => {
-  const usage = { areLight, starting: 1, busyProcessors, usedBytes: GB, freeBytes: 8 * GB };
+  ['without a measurement, a second test gets the second core', [LIGHT], 1, undefined, true],
+  ['a third test needs a measurement', [LIGHT, LIGHT], 1, undefined, false],
+  ['a test may start while another waits for its nodes', [LIGHT, LIGHT], 1, 0.5, true],
+  ['room is kept for a test that is starting', [LIGHT, LIGHT], 1, 0.7, false],
+  ['no more tests start at once than there are cores', [LIGHT, LIGHT, LIGHT], 2, 0.1, false],
+])('%s', (_, areLight, starting, processorsPerTest, expected) => {
+  const usage = { areLight, starting, processorsPerTest, usedBytes: GB, freeBytes: 8 * GB };
   expect(hasRoom(2, usage, LIGHT)).toBe(expected);
 });
 
 test('a test does not start without memory for it', () => {
-  const usage = { areLight: [LIGHT], starting: 0, busyProcessors: 0.1, usedBytes: 2 * GB, freeBytes: 4 * GB };
-  expect(hasRoom(8, usage, LIGHT)).toBe(false);
+  const memory = { usedBytes: 2 * GB, freeBytes: 4 * GB };
+  expect(hasRoom(8, { areLight: [LIGHT], starting: 0, processorsPerTest: 0.1, ...memory }, LIGHT)).toBe(
+    false,
+  );
 });
 
+// A heavy test is written as `h` and a light one as `l`. A capital letter means that the test has outages.
 test.each([
-  ['HHlHlHll', [0, 1, 2, 4, 6, 7, 3, 5]],
-  ['HHH', [0, 1, 2]],
-  ['lHllllllllHlHl', [0, 2, 3, 4, 5, 6, 7, 8, 9, 1, 10, 11, 13, 12]],
-])('the light tests of %s start together', async (loads, expected) => {
-  const order = inStartingOrder(loads.split(''), async (load) => ({ isLight: load === 'l' }));
+  ['hhlhlhll', [2, 4, 6, 7, 0, 1, 3, 5]],
+  ['hHhH', [0, 1, 2, 3]],
+  ['hlllLllllLhlHL', [4, 9, 1, 2, 3, 5, 6, 7, 8, 0, 13, 11, 10, 12]],
+])('the light tests of %s go first', async (letters, expected) => {
+  const tests = letters.split('').map((one) => ({ isLight: /l/i.test(one), outages: /[A-Z]/.test(one) }));
+  const order = inStartingOrder(tests, async ({ isLight }) => ({ isLight }));
   expect(await Array.fromAsync(order, ({ number }) => number)).toEqual(expected);
 });

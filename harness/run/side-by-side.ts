@@ -2,6 +2,7 @@
 import { cpus, getPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { LIGHT_RATE } from '../plan/swarm/swarm-kind.ts';
+import type { TestOptions } from '../plan/test-options.ts';
 import type { Plan } from '../record/plan.ts';
 
 /**
@@ -9,8 +10,6 @@ import type { Plan } from '../record/plan.ts';
  * alone.
  */
 export const HEAVY_PROCESSORS = 4;
-/** Light tests are added until they would use this share of the cores. The rest is for restarts, checks and reports. */
-const USABLE_SHARE = 0.9;
 /** The memory that must remain free, in bytes. */
 const SPARE_BYTES = 2 ** 30;
 /** How long the use of the cores is measured, in milliseconds. */
@@ -23,23 +22,25 @@ export type Place = { readonly isLight: boolean } | undefined;
 const GROUP = 10;
 
 /**
- * Yields the tests of a swarm in the order in which they should start, each with its index in `tests`. From the first
- * light test of a group on, the other light tests go before the heavy ones, which would keep them from running together.
+ * Yields the tests of a swarm in the order in which they should start, each with its index in `tests`. In each group, the
+ * light tests go first, because several at once find most bugs sooner than a heavy one. Those with outages lead them,
+ * since they take longest and would otherwise be left running alone.
  */
-export async function* inStartingOrder<T>(
+export async function* inStartingOrder<T extends Pick<TestOptions, 'outages'>>(
   tests: readonly T[],
   placeOf: (test: T) => Promise<Place>,
 ): AsyncGenerator<{ readonly number: number; readonly test: T; readonly place: Place }> {
   for (let first = 0; first < tests.length; first += GROUP) {
+    const group = tests.slice(first, first + GROUP).map((test, i) => ({ number: first + i, test }));
     const postponed = [];
-    let hasLight = false;
-    for (const [i, test] of tests.slice(first, first + GROUP).entries()) {
-      const next = { number: first + i, test, place: await placeOf(test) };
-      hasLight ||= next.place?.isLight === true;
-      if (hasLight && !next.place?.isLight) postponed.push(next);
-      else yield next;
+    for (const one of group.toSorted(
+      (a, b) => Number(b.test.outages === true) - Number(a.test.outages === true),
+    )) {
+      const next = { ...one, place: await placeOf(one.test) };
+      if (next.place?.isLight) yield next;
+      else postponed.push(next);
     }
-    yield* postponed;
+    yield* postponed.toSorted((a, b) => a.number - b.number);
   }
 }
 
@@ -49,7 +50,8 @@ export interface Usage {
   readonly areLight: readonly boolean[];
   /** How many of the running tests have not begun their load, and so do not use their full share yet. */
   readonly starting: number;
-  readonly busyProcessors: number;
+  /** The average number of cores that a test uses once it has begun its load, if that has been measured. */
+  readonly processorsPerTest: number | undefined;
   readonly usedBytes: number;
   readonly freeBytes: number;
 }
@@ -57,18 +59,20 @@ export interface Usage {
 /**
  * Returns whether another test fits beside those that are running, on a machine with this many cores. A light test is
  * expected to use as much as the average of the tests that have begun their load, and so is each test that is starting.
+ * Without a measurement, each test is given a core of its own.
  */
 export function hasRoom(processors: number, usage: Usage, isNextLight: boolean): boolean {
-  const { areLight, starting, busyProcessors, usedBytes, freeBytes } = usage;
+  const { areLight, starting, processorsPerTest = 1, usedBytes, freeBytes } = usage;
   const { length } = areLight;
   if (length === 0) return true;
-  if (starting === length || (starting > 0 && !isNextLight)) return false;
+  // A start keeps a core busy.
+  if (starting >= (isNextLight ? processors : 1)) return false;
   const reserved = HEAVY_PROCESSORS * areLight.filter((one) => !one).length;
-  const needed = isNextLight ? ((starting + 1) * busyProcessors) / (length - starting) : HEAVY_PROCESSORS;
+  const needed = isNextLight ? processorsPerTest : HEAVY_PROCESSORS;
   return (
     reserved + needed <= processors &&
-    busyProcessors + needed <= USABLE_SHARE * processors &&
-    ((starting + 2) * usedBytes) / (length - starting) + SPARE_BYTES <= freeBytes
+    length * processorsPerTest + needed <= processors &&
+    ((starting + 2) * usedBytes) / Math.max(1, length - starting) + SPARE_BYTES <= freeBytes
   );
 }
 

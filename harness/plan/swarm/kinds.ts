@@ -85,8 +85,8 @@ const REAL: Shape = { nodes: [3, 3, 5], clients: anyClients };
 
 /**
  * A real cluster has time for only about ten tests, which therefore include a whole tour and several mixes. Operations
- * are expensive and faults are cheap, so most tests are light. The first two are not, because races between operations
- * need the full rate, and two successive tests have complementary settings and forms.
+ * are expensive and faults are cheap, so most tests are light. The first is not, because some races between
+ * operations need the full rate.
  */
 export const realCluster: SwarmKind = {
   title: 'A cluster of real nodes',
@@ -94,7 +94,7 @@ export const realCluster: SwarmKind = {
   opening: [],
   cycle: [
     'any',
-    'mix',
+    'light mix',
     'light tour',
     'light scenario',
     'light mix',
