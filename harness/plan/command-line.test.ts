@@ -47,7 +47,7 @@ test('the command that repeats a test gives back its system and options, also th
 });
 
 test('it omits defaults, and options that do not change the test', () => {
-  const line = 'raft --time 30s --runtime local --quorum mix --yes --keep-data never --results x --seed 7';
+  const line = 'raft --time 30s --runtime local --yes --keep-data never --results x --seed 7';
   expect(reproduceCommand(parseTest(argumentsOf(line)))).toBe('npx labrys test raft --seed 7');
   expect(OPTION_NAMES).toEqual(expect.arrayContaining(Object.keys(tested)));
 });

@@ -92,7 +92,7 @@ ${orderTable(realCluster)} Half of the tests also run the system's maintenance c
 
 ## ${oneServer.title}
 
-Every test injects all the common faults, such as kills and pauses, and a random selection of the others. It injects one at a time, about ${oneServer.defaults?.(1).nemesisInterval} ms apart, and network faults affect the clients' connections. It also runs the system's maintenance commands, and half of the tests with transactions run nothing else, about ${oneServer.defaults?.(1, true).nemesisInterval} ms apart. A test has ${choices(clients?.(1, false))} clients, or ${choices(clients?.(1, true))} if it runs transactions. Of every ${oneServer.cycle.length} tests, the first ${oneServer.cycle.indexOf('light mix')} run at the system's rate, and the others are light and have ${choices(shapeOf(oneServer, { faults: 'mix', isLight: true }).clients?.(1, false))} clients.
+Every test injects all the common faults, such as kills and pauses, and a random selection of the others. It injects one at a time, about ${oneServer.defaults?.(1).nemesisInterval} ms apart, and network faults affect the clients' connections. It also runs the system's maintenance commands, and half of the tests with transactions run nothing else, about ${oneServer.defaults?.(1, true).nemesisInterval} ms apart. A test has ${choices(clients?.(1, false))} clients, or ${choices(clients?.(1, true))} if it runs transactions. Of every ${oneServer.cycle.length} tests, the first runs at the system's rate, and the others are light and have ${choices(shapeOf(oneServer, { faults: 'mix', isLight: true }).clients?.(1, false))} clients.
 
 ## ${application.title}
 

@@ -177,7 +177,8 @@ test('no fault excuses an invariant that throws its own error about the data tha
 test.for([
   [['GET ads 503', 'GET a 200 {"price":2}'], 'Inexcusable'],
   [['GET ads 503', 'GET a 200 {"price":21}'], 'Error'],
-  [['GET a 200 {"price":2}', 'GET b 503'], 'Error'],
+  [['GET a 200 {"price":2}', 'GET b 503'], 'Inexcusable'],
+  [['GET a 200 {"price":21}', 'GET b 503'], 'Error'],
   [['GET b 429', 'GET a 200 {"price":2}'], 'NotApplied'],
 ] as const)('an invariant that objects to the number 2 after %j ends as %s', async ([responses, name]) => {
   await expect(evaluate(fails, ...responses)).rejects.toHaveProperty('name', name);

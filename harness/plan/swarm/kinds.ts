@@ -116,7 +116,7 @@ export const realCluster: SwarmKind = {
 export const oneServer: SwarmKind = {
   ...realCluster,
   title: 'A single real server',
-  cycle: [...times(2, 'mix'), ...times(8, 'light mix')],
+  cycle: ['mix', ...times(9, 'light mix')],
   // With many clients, transactions mostly wait for each other, and few of them commit.
   shapes: {
     other: { ...REAL, clients: (_, hasTransactions) => (hasTransactions ? [4, 8, 8, 20] : anyClients()) },
