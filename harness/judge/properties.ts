@@ -93,6 +93,8 @@ interface Tally extends Declaration {
   readonly errors: Operation[];
   /** The keys for which the property was evaluated after the faults had ended. */
   readonly finalKeys: Set<Key | undefined>;
+  /** For each node at which a command was run after the faults, whether it has given a result there. */
+  readonly finalNodes: Map<string, boolean>;
 }
 
 /**
@@ -242,9 +244,12 @@ class Evaluations {
   }
 
   #add(operation: Operation, isLoadBroken: boolean): void {
-    const { id, f, key, outcome, output, callTime, returnTime } = operation;
+    const { id, f, key, input, outcome, output, error = '', callTime, returnTime } = operation;
     const tally = this.#checks.get(f);
     if (tally === undefined) return;
+    const { via } = Object(input) as { readonly via?: string };
+    if (via !== undefined && tally.finalNodes.get(via) !== true)
+      tally.finalNodes.set(via, outcome === 'ok' || this.explanations.isExpected(error));
     if (outcome !== 'ok') return void tally.errors.push(operation);
     if (output === true) tally.held++;
     else {
@@ -276,10 +281,15 @@ class Evaluations {
    */
   uncheckedKeys(tally: Tally): readonly (Key | undefined)[] {
     if (!isEvaluatedByOperations(tally)) return [];
+    if (uncheckedNodes(tally).length > 0) return [undefined];
     const { forEachKey, finalKeys } = tally;
     return (forEachKey ? [...this.actionsByKey.keys()] : [undefined]).filter((key) => !finalKeys.has(key));
   }
 }
+
+/** Returns the nodes at which a final command gave no result. Its result at another node says nothing about them. */
+const uncheckedNodes = ({ finalNodes }: Tally): readonly string[] =>
+  [...finalNodes].flatMap(([node, hasResult]) => (hasResult ? [] : node));
 
 const emptyTally = (declaration: Declaration): Tally => ({
   ...declaration,
@@ -291,6 +301,7 @@ const emptyTally = (declaration: Declaration): Tally => ({
   overdue: [],
   errors: [],
   finalKeys: new Set(),
+  finalNodes: new Map(),
 });
 
 /**
@@ -468,9 +479,7 @@ function probeFinding(probes: readonly Operation[], { hadFaults, explanations }:
   const advice =
     oldKey === undefined
       ? ' If the application may end a session, make the action log in again.'
-      : calls.at(-1)?.outcome === 'fail'
-        ? ' If such a refusal is a proper answer, make the action throw NotApplied.'
-        : '';
+      : ' If that is a proper answer, as for something that has expired, make the action throw NotApplied.';
   return finding(
     'old keys and sessions worked in the end',
     action !== undefined &&
@@ -497,10 +506,12 @@ function whyUnchecked(open: Tally | undefined, run: Evaluations): string | false
       !run.tallies.some(({ kind, afterFaults }) => kind !== 'sometimes' && afterFaults > 0) &&
       'nothing was checked after the faults had ended: no finally_ or eventually_ command ran, and no assertion was evaluated'
     );
-  const keys = run.uncheckedKeys(open);
+  const [keys, [node]] = [run.uncheckedKeys(open), uncheckedNodes(open)];
   const which = open.forEachKey
     ? ` for ${count(keys.length)} of ${plural(run.actionsByKey.size, 'key')}, such as ${keys[0]}`
-    : '';
+    : node === undefined
+      ? ''
+      : ` at ${node}`;
   return `“${open.name}” could not be evaluated after the ${run.hadFaults ? 'faults' : 'load'} had ended${which}`;
 }
 

@@ -32,6 +32,7 @@ describe.skipIf(noNamespaces !== undefined || missing !== '')(
         folder.path,
         ...words,
         `--option=behavior=${behavior}`,
+        ...(row.waitSeconds ? [`--with=wait=${row.waitSeconds}`] : []),
         '--json',
       );
       const result = JSON.parse(stdout) as Result;
