@@ -682,6 +682,14 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     verdict: 'pass',
   },
   {
+    behavior: 'keys-expire',
+    about:
+      'An order is charged but not confirmed, and its idempotency key has expired when it is retried in the end.',
+    restarts: true,
+    verdict: 'undecided',
+    says: /idempotency key may have expired/,
+  },
+  {
     behavior: 'cannot-resume-interrupted',
     about: 'Some orders lose their connection, and all retries of them at that server get 500.',
     restarts: true,
@@ -934,7 +942,10 @@ export const SCRIPTS: Readonly<Record<string, string>> = {
 };
 
 /** Tests with scripts, which need real nodes. */
-export const SCRIPT_ROWS: readonly (ShopRow & { readonly scripts?: typeof SCRIPTS })[] = [
+export const SCRIPT_ROWS: readonly (ShopRow & {
+  readonly scripts?: typeof SCRIPTS;
+  readonly waitSeconds?: number;
+})[] = [
   {
     behavior: 'renumbers',
     about: 'Just after a restart, a repeated order gets a new number. The driver says so, and exits with 1.',
@@ -946,6 +957,20 @@ echo "$LABRYS_KEY" >> "$LABRYS_STATE/confirmed"`,
     },
     verdict: 'undecided',
     says: /k\d+ has two numbers/,
+  },
+  {
+    behavior: 'one-hides-first-order',
+    about:
+      'One of two API servers never finds an order, and a final check waits for it there until it is killed.',
+    restarts: true,
+    waitSeconds: 3,
+    scripts: {
+      parallel_driver_order: ORDER,
+      finally_found: 'true',
+      eventually_found: `until curl -fs -o /dev/null "http://$LABRYS_ADDRESS/first"; do sleep 0.2; done`,
+    },
+    verdict: 'undecided',
+    says: /could not be evaluated after the faults had ended at api2/,
   },
   {
     behavior: 'drops-charge',

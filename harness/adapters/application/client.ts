@@ -83,6 +83,8 @@ export async function startApplication(
   const dismissed = new DismissedFailures();
   const spoiled = new SpoiledChecks();
   const responses = new EarlierResponses();
+  /** The keys on which an idempotent call has been repeated in the final phase, long after its first attempt. */
+  const retriedLate = new Set<Key>();
   const successes = new Map<string, number>();
   const oldSessions = new Map<string, OldSession | undefined>();
   const replicasOf = new Map(Object.keys(definition.actions).map((name) => [name, new Replicas()]));
@@ -98,6 +100,7 @@ export async function startApplication(
   const perform = async (action: string, place: Place, call: Call): Promise<unknown> => {
     const { key, signal } = call;
     const probe = call.value as Probe | undefined;
+    if (probe?.isRetry) retriedLate.add(key);
     const replicas = replicasOf.get(action) as Replicas;
     const old = probe && probe.oldKey === undefined ? oldSessions.get(action) : undefined;
     const via = probe?.oldKey === undefined || probe.isRetry ? old?.node : replicas.forOldKey(key);
@@ -215,6 +218,10 @@ export async function startApplication(
       const found = await (call.value === EVERY_REPLICA
         ? atEveryReplica(evaluateWith, stream)
         : evaluateWith(new Routes(stream)));
+      if (found !== true && (key === undefined ? retriedLate.size > 0 : retriedLate.has(key)))
+        throw new Inexcusable(
+          `after a late retry, whose idempotency key may have expired, ${found.violated}`,
+        );
       ending = 'succeeded';
       return found;
     } finally {

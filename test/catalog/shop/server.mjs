@@ -135,6 +135,9 @@ function api() {
       return (await ask('insert', key), [409, 'a conflict']);
     if (behavior === 'no-route') return [404, 'no such route'];
     if (behavior === 'loses-sessions' && writes % 5 === 0) return [401, 'who are you?'];
+    if (behavior === 'keys-expire' && (await ask('get', key))[1].newer > 10) return await ask('charge', key);
+    if (behavior === 'keys-expire' && key === 'k1')
+      return (await ask('insert', key), [503, 'the reply was lost']);
     if (behavior === 'keys-in-memory')
       return await ask(seen.has(key) ? 'get' : (seen.add(key), 'charge'), key);
     if (behavior === 'rejects-duplicates' && inProgress.has(key)) return [409, 'this order is in progress'];
@@ -215,6 +218,8 @@ function api() {
     }
     if (behavior === 'errs-in-bulk' && method === 'POST')
       return await ask('insert', key).catch(() => [200, { errors: true }]);
+    if (resource === 'first')
+      return behavior === 'one-hides-first-order' && name === 'api2' ? [404, 'no such order'] : [200, 1];
     if (resource === 'lobby') return [200, 'please wait'];
     if (resource === 'audits') return [200, { ok: !(behavior === 'unbalanced' && isBack(1000)) }];
     if (resource === 'logins') return [200, `${name}-${isBack() ? 'new' : 'old'}`];

@@ -68,7 +68,7 @@ export default defineSystem({
     crash: { about: 'whether the database exits on its own: never or once', default: 'never' },
   },
   roles: { names: ['db', 'api', 'worker', 'mailer'], of: async ({ name }) => name.replace(/\d$/, '') },
-  expectedErrors: [/shedding load/, /this is a standby/],
+  expectedErrors: [/shedding load/, /this is a standby/, /the reply was lost/],
   serves: ({ name }) => name.startsWith('api'),
   recipe: (self, [db], { options }) => ({
     command: [
