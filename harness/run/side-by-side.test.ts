@@ -28,6 +28,12 @@ test.each([
   expect(hasRoom(2, usage, LIGHT)).toBe(expected);
 });
 
+test('a large machine is measured too, because other programs may be using it', () => {
+  const usage = { starting: 0, processorsPerTest: undefined, usedBytes: GB, freeBytes: 64 * GB };
+  expect(hasRoom(64, { ...usage, areLight: [LIGHT, LIGHT] }, LIGHT)).toBe(false);
+  expect(hasRoom(64, { ...usage, areLight: [HEAVY] }, HEAVY)).toBe(false);
+});
+
 test('a test does not start without memory for it', () => {
   const memory = { usedBytes: 2 * GB, freeBytes: 4 * GB };
   expect(hasRoom(8, { areLight: [LIGHT], starting: 0, processorsPerTest: 0.1, ...memory }, LIGHT)).toBe(

@@ -59,12 +59,13 @@ export interface Usage {
 /**
  * Returns whether another test fits beside those that are running, on a machine with this many cores. A light test is
  * expected to use as much as the average of the tests that have begun their load, and so is each test that is starting.
- * Without a measurement, each test is given a core of its own.
+ * Only a second light test may start without a measurement, and each of the two is then given a core of its own.
  */
 export function hasRoom(processors: number, usage: Usage, isNextLight: boolean): boolean {
   const { areLight, starting, processorsPerTest = 1, usedBytes, freeBytes } = usage;
   const { length } = areLight;
   if (length === 0) return true;
+  if (usage.processorsPerTest === undefined && (length > 1 || !isNextLight)) return false;
   // A start keeps a core busy.
   if (starting >= (isNextLight ? processors : 1)) return false;
   const reserved = HEAVY_PROCESSORS * areLight.filter((one) => !one).length;
