@@ -5,7 +5,7 @@
 import { waitingFor } from '../support/waiting.ts';
 import { Child } from './child.ts';
 import type { EngineOptions, Observer } from './run-test.ts';
-import { hasRoom, measureBusyProcessors, type Place } from './side-by-side.ts';
+import { expectedUse, hasRoom, measureBusyProcessors, type Place } from './side-by-side.ts';
 import { runPart, type FinishedPart, type PartRequest } from './swarm-part.ts';
 
 /** If this many tests in a row cannot run, the others would probably fail in the same way. */
@@ -35,7 +35,9 @@ export class ConcurrentTests implements AsyncDisposable {
   readonly #children: Child[] = [];
   readonly #freeBytes = process.availableMemory();
   readonly #failed = new AbortController();
-  /** The latest measurement. It is forgotten when another test begins its load, so that it admits only a few tests. */
+  /** How many cores each test used, in every measurement during which no test was starting. */
+  readonly #samples: number[] = [];
+  /** The latest estimate. It is forgotten when another test begins its load, so that it admits only a few tests. */
   #processorsPerTest: number | undefined;
 
   /**
@@ -71,7 +73,12 @@ export class ConcurrentTests implements AsyncDisposable {
       if (this.#hasRoom(place.isLight)) break;
       const loaded = this.#running.length - this.#starting;
       const busyProcessors = await Promise.race([measureBusyProcessors(), anyEnded]);
-      if (busyProcessors !== undefined && loaded > 0) this.#processorsPerTest = busyProcessors / loaded;
+      if (busyProcessors === undefined || loaded === 0) continue;
+      const latest = busyProcessors / loaded;
+      // A start is charged to the other tests, so such a measurement is too high to be remembered.
+      const isTypical = loaded === this.#running.length;
+      this.#processorsPerTest = expectedUse([...this.#samples, latest]);
+      if (isTypical) this.#samples.push(latest);
     }
     this.#failed.signal.throwIfAborted();
   }

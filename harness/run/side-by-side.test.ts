@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { hasRoom, inStartingOrder } from './side-by-side.ts';
+import { expectedUse, hasRoom, inStartingOrder } from './side-by-side.ts';
 
 const GB = 2 ** 30;
 const [LIGHT, HEAVY] = [true, false];
@@ -50,4 +50,10 @@ test.each([
   const tests = letters.split('').map((one) => ({ isLight: /l/i.test(one), outages: /[A-Z]/.test(one) }));
   const order = inStartingOrder(tests, async ({ isLight }) => ({ isLight }));
   expect(await Array.fromAsync(order, ({ number }) => number)).toEqual(expected);
+});
+
+test('a moment in which the tests are idle does not lower what is expected of them', () => {
+  expect(expectedUse([0.8, 0.4])).toBe(0.4);
+  expect(expectedUse([...Array.from({ length: 39 }, () => 0.8), 0.4])).toBeCloseTo(0.79);
+  expect(expectedUse([...Array.from({ length: 39 }, () => 0.4), 0.8])).toBe(0.8);
 });

@@ -77,6 +77,19 @@ export function hasRoom(processors: number, usage: Usage, isNextLight: boolean):
   );
 }
 
+/** The mean of the measurements counts once there are this many, which cover about the length of a test. */
+const ENOUGH_SAMPLES = 30;
+
+/**
+ * Returns how many cores a test is expected to use, given all measurements of that so far. The latest one alone would
+ * admit too many tests whenever the running ones are idle for a moment, for example during an election.
+ */
+export function expectedUse(samples: readonly number[]): number {
+  const recent = samples.slice(-4 * ENOUGH_SAMPLES);
+  const mean = recent.reduce((sum, one) => sum + one, 0) / recent.length;
+  return Math.max(samples.at(-1) ?? 0, samples.length >= ENOUGH_SAMPLES ? mean : 0);
+}
+
 /**
  * Resolves with the number of the machine's cores that were busy during the next second. Programs with a low priority do
  * not count, because they give way to the tests. If this process has a low priority itself, they do count.
