@@ -199,9 +199,8 @@ export class RecoveryCheck {
       if (!isStore) await this.#until(() => !working.hasUntried, slowCallSeconds);
       // An outage restarts each node, which would cure whatever the faults have left broken in its memory.
       if (outages.length > 0 && !(await untilWell(false))) return false;
-      if (problems.length > 0) return true;
       for (const node of outages) if (!(await this.#toleratesLossOf(node))) return false;
-      return await untilWell(plan.outages === true);
+      return problems.length > 0 || (await untilWell(plan.outages === true));
     });
     // Requests that hang become errors only at their deadlines, which may pass while the load is ending.
     while (mayWork && this.#mayStillErr)
