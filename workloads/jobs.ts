@@ -202,6 +202,8 @@ interface JobState extends RecordedJob {
   readonly isProbe: boolean;
   attempts: number;
   mayBeCancelled: boolean;
+  /** Whether an attempt is running that is going to fail. */
+  isFailing?: boolean;
   /** Whether this job has succeeded, or may have been replaced by another job that has succeeded. */
   isDone: boolean;
   /**
@@ -267,6 +269,9 @@ class Producer implements OperationGenerator<JobsOps> {
     const waiting = this.#needsCancel && this.#recent.findLast((job) => job.delay && job.attempts === 0);
     if (waiting) return { f: 'cancel', key: waiting.id };
     if (hasCancels(this.#options) && this.#recent.length > 0 && occurs(cancel)) {
+      // A queue that wrongly confirms the cancellation of a running job is exposed only if that attempt fails.
+      const failing = this.#recent.findLast((job) => job.isFailing);
+      if (failing && occurs(1 / 2)) return { f: 'cancel', key: failing.id };
       const { id } = occurs(2 / 3) ? (this.#recent.at(-1) as JobState) : random.pick(this.#recent);
       return { f: 'cancel', key: id };
     }
@@ -341,6 +346,7 @@ class Producer implements OperationGenerator<JobsOps> {
     const { fail, work, order, repeats } = this.#options;
     const mayFail = job.attempts++ === 0 && !job.isProbe && (job.group === undefined || order === 'strict');
     const fails = mayFail && random.fraction() < fail;
+    job.isFailing = fails;
     const isLong = job.group === undefined && random.fraction() < LONG_ATTEMPTS;
     const longestMs = isLong ? work : Math.min(work, SHORT_ATTEMPT_MS);
     const ms = key === this.longProbe ? work : job.isProbe ? 0 : random.fraction() * longestMs;
@@ -363,6 +369,7 @@ class Producer implements OperationGenerator<JobsOps> {
       if (value === true) this.#needsCancel = false;
     } else if (f === 'attempt') {
       this.#onEvent(job);
+      if (type !== 'invoke') job.isFailing = false;
       if (type === 'invoke' && job.isDone && job.key === undefined)
         this.repeated[job.isProbe ? 'probe' : 'job'] = true;
       if (value === 'done') this.#onDone(job);
