@@ -196,7 +196,7 @@ class FinishedTests {
   }
 
   get violations(): readonly DistinctViolation[] {
-    return [...this.#news].flatMap(([run, signatures]) => {
+    const found = [...this.#news].flatMap(([run, signatures]) => {
       const first = this.#parts.find(({ plan }) => plan.run === run);
       if (!first) return [];
       const again = this.#parts
@@ -208,6 +208,7 @@ class FinishedTests {
       const { folder, plan, result, number } = first;
       return { folder, plan, result, signatures, tests: [number + 1, ...again.toSorted((a, b) => a - b)] };
     });
+    return found.toSorted(({ tests: [a = 0] }, { tests: [b = 0] }) => a - b);
   }
 
   get representative(): FinishedPart {

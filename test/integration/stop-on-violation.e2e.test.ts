@@ -127,7 +127,8 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'a swarm on real nodes'), () 
   });
 
   test.for(['--stop-on-violation', '--workload=register'])('ends at the first with %s', async (option) => {
-    const { code, stdout, tests } = await swarm(option);
-    expect([code, tests, stdout.includes('The swarm found')]).toEqual([1, 1, false]);
+    // A test that runs beside the first may have been recorded too, but its violation is not reported.
+    const { code, stdout } = await swarm(option);
+    expect([code, stdout.match(/^✗ /gm)?.length, stdout.includes('The swarm found')]).toEqual([1, 1, false]);
   });
 });
