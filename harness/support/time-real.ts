@@ -38,8 +38,8 @@ const METER_MS = 900;
 const IDLE_ENOUGH = 0.25;
 
 /**
- * Returns how many processes share each core, according to the load average. That average lags by a minute, and counts
- * threads that wait for a node's faulty disk, so it is ignored while the cores have time to spare.
+ * Returns how many processes share each core, according to the load average. That average lags by a minute, so it
+ * is ignored while the cores have time to spare.
  */
 export const slowdownFromLoad = (load: number, processors: number, idleShare: number): number =>
   idleShare >= IDLE_ENOUGH ? 1 : load / processors;
