@@ -63,6 +63,8 @@ const pastAftermathNs = 3e9;
 /** If errors are rare, the load goes on for up to this long after that time, to see whether another one occurs. */
 const rareErrorNs = 15e9;
 
+const isSlow = ({ failure }: Suspicion): boolean => failure.kind === 'slowness';
+
 export interface RecoveryCheckRequest extends DriveRequest {
   readonly nemesis: Nemesis;
   readonly programs?: ClientPrograms | undefined;
@@ -191,29 +193,47 @@ export class RecoveryCheck {
       problems = await this.#untilAllWork(seconds, isThorough);
       return await this.#until(() => !this.#mayStillErr);
     };
-    let mayWork = await this.#withLoad(phase, source, async () => {
+    /** Runs the outages. They are worthwhile even after a problem has been found, because they may prove a violation. */
+    const finish = async (hasProblem: boolean): Promise<boolean> => {
+      for (const node of outages) if (!(await this.#toleratesLossOf(node))) return false;
+      return hasProblem || (await untilWell(plan.outages === true));
+    };
+    /** Generates load during `watch`, and records the problems that it leaves. Returns false if one of them lasts. */
+    const observe = async (watch: () => Promise<boolean>): Promise<boolean> => {
+      problems = [];
+      let mayWork = await this.#withLoad(phase, source, watch);
+      // Requests that hang become errors only at their deadlines, which may pass while the load is ending.
+      while (mayWork && this.#mayStillErr)
+        mayWork = await this.#withLoad(phase, source, () => this.#until(() => !this.#mayStillErr));
+      // If a whole operation is failing, so are its keys and clients.
+      const first = problems.find(({ name }) => name !== undefined) ?? problems[0];
+      if (first === undefined) return true;
+      if (!this.#getsMoreTime(first)) return (this.#report(first, `${seconds} s`), false);
+      const slowly = { ...phase, perSecond: gentle.perSecond };
+      return mayWork && (await this.#withLoad(slowly, source, () => this.#untilWorkGently(problems)));
+    };
+    // An outage restarts each node, which would cure whatever the faults have left broken in its memory. The outages
+    // therefore wait until every problem has either gone away or been recorded.
+    let areOutagesPostponed = false;
+    const hasRecovered = await observe(async () => {
       if (hasFaults && isStore && !(await this.#acknowledgesWrite(seconds))) {
         this.recordFailure(`no write succeeded within ${seconds} s after all faults were healed`);
         return false;
       }
       if (!isStore) await this.#until(() => !working.hasUntried, slowCallSeconds);
-      // An outage restarts each node, which would cure whatever the faults have left broken in its memory.
       if (outages.length > 0 && !(await untilWell(false))) return false;
-      for (const node of outages) if (!(await this.#toleratesLossOf(node))) return false;
-      return problems.length > 0 || (await untilWell(plan.outages === true));
+      areOutagesPostponed = problems.length > 0;
+      return areOutagesPostponed || (await finish(false));
     });
-    // Requests that hang become errors only at their deadlines, which may pass while the load is ending.
-    while (mayWork && this.#mayStillErr)
-      mayWork = await this.#withLoad(phase, source, () => this.#until(() => !this.#mayStillErr));
-    const getsMoreTime = ({ name, failure }: Suspicion): boolean =>
-      name !== undefined && (!isStore || failure.kind === 'slowness' || soundsLikeRateLimit(failure.message));
-    // If a whole operation is failing, so are its keys and clients.
-    const [first] = problems.toSorted((a, b) => Number(a.name === undefined) - Number(b.name === undefined));
-    if (first && !getsMoreTime(first)) this.#report(first, `${seconds} s`);
-    else if (first && mayWork)
-      await this.#withLoad({ ...phase, perSecond: gentle.perSecond }, source, () =>
-        this.#untilWorkGently(problems),
-      );
+    if (areOutagesPostponed) await observe(() => finish(!hasRecovered));
+  }
+
+  /** Returns whether the load itself may cause a problem, which then gets a second chance under a gentle load. */
+  #getsMoreTime(one: Suspicion): boolean {
+    const { hasProperties } = this.#request.workload;
+    return (
+      one.name !== undefined && (hasProperties || isSlow(one) || soundsLikeRateLimit(one.failure.message))
+    );
   }
 
   /** Generates load until `watch` has ended, and resolves with its result when the last operation has ended too. */
@@ -315,8 +335,12 @@ export class RecoveryCheck {
   async #untilAllWork(seconds: number, isThorough: boolean): Promise<readonly Suspicion[]> {
     const { plan, workload, time } = this.#request;
     const began = time.now();
-    const isTried = ({ failedAt, name }: Suspicion): boolean =>
-      time.now() < Math.max(name === undefined ? 0 : began, failedAt) + (plan.deadlineMs + untriedMs) * 1e6;
+    const isTried = (one: Suspicion): boolean =>
+      time.now() <
+      Math.max(one.name === undefined ? 0 : began, one.failedAt) +
+        // A slow node holds up its clients, so much time may pass between two attempts.
+        (plan.deadlineMs + untriedMs) * 1e6 +
+        (isSlow(one) ? this.#aftermathNs : 0);
     const isLasting = ({ isSignificant, failedAt, since }: Suspicion): boolean =>
       isSignificant && failedAt >= Math.max(since, this.#healedAt) + this.#aftermathNs;
     const allWork = (): boolean => !this.#needsMoreCalls(isThorough) && !this.#suspicions.some(isTried);
@@ -328,7 +352,10 @@ export class RecoveryCheck {
     });
   }
 
-  /** Waits until the problems are gone for a whole round of the gentle load, and records it if one of them stays. */
+  /**
+   * Waits until the problems are gone for a whole round of the gentle load. If one of them stays, records it and
+   * returns false.
+   */
   async #untilWorkGently(problems: readonly Suspicion[]): Promise<boolean> {
     const namesakesOf = (one: Suspicion): readonly Suspicion[] =>
       problems.filter(({ name }) => name !== undefined && name === one.name);
@@ -336,12 +363,14 @@ export class RecoveryCheck {
     for (let round = 0; round < gentle.rounds && left.length > 0; round++) {
       this.#request.working.forgetRecent();
       if (!(await this.#until(() => false, gentle.seconds))) return false;
-      left = this.#suspicions.filter((one) => namesakesOf(one).length > 0);
+      // A slow node may get no write for a whole round, which does not show that it has recovered.
+      const untried = left.filter((one) => isSlow(one) && !this.#request.working.wasTriedRecently(one));
+      left = [...this.#suspicions.filter((one) => namesakesOf(one).length > 0), ...untried];
     }
     const problem = left.find((one) => [one, ...namesakesOf(one)].some(({ isSignificant }) => isSignificant));
     const { rounds, seconds, perSecond } = gentle;
     if (problem) this.#report(problem, `${rounds * seconds} s with only ${perSecond} operations per second`);
-    return true;
+    return problem === undefined;
   }
 
   #report({ what, before, failure: { kind, message, detour } }: Suspicion, waited: string): void {

@@ -70,6 +70,8 @@ export interface Suspicion {
   readonly isSignificant: boolean;
   /** The name of the operation or request. It is absent if only a key, a client or a feature is affected. */
   readonly name?: string;
+  /** The node, if the share of successes has declined at a particular one. */
+  readonly node?: string | undefined;
 }
 
 /** The outcomes of one kind of attempt, either at one node or at all of them. */
@@ -124,8 +126,9 @@ class Outcomes {
     if (this.recent.push(isAccepted(attempt)) > WINDOW && this.recent.shift()) this.accepted--;
     if (!isAccepted(attempt)) this.recentFailure = attempt;
     const required = least * this.recent.length;
-    // A few failures prove nothing if they are the usual outcome anyway.
-    const hasDeclined = required >= 1 / DECLINE && this.accepted < required;
+    // A few failures prove nothing if they are the usual outcome anyway, which slowness never is.
+    const isTelling = required >= 1 / DECLINE || attempt.failure?.kind === 'slowness';
+    const hasDeclined = isTelling && this.accepted < required;
     this.declinedSince = hasDeclined ? (this.declinedSince ?? attempt.invokedAt) : undefined;
   }
 
@@ -384,6 +387,12 @@ export class WorkingOperations {
     ];
   }
 
+  /** Returns whether the suspected operation has ended at its node since {@link forgetRecent} was last called. */
+  wasTriedRecently({ name = '', node }: Suspicion): boolean {
+    const kind = this.#kinds.get(name);
+    return Boolean((node === undefined ? kind?.anywhere : kind?.byNode.get(node))?.recent.length);
+  }
+
   /** The number of operations that have been answered since the latest error, and since the faults were healed. */
   get withoutError(): number {
     this.#noticeHealing();
@@ -471,11 +480,11 @@ function tooFewNodes(name: string, { anywhere, byNode }: Kind, healedAt: number)
 function declines(name: string, { anywhere, byNode, usual }: Kind): Suspicion[] {
   return [[undefined, anywhere] as const, ...byNode].flatMap(([node, outcomes]) => {
     const { declinedSince, accepted, recent, recentFailure } = outcomes;
+    const isSlow = recentFailure?.failure?.kind === 'slowness';
+    // A slow node holds up its clients, so it gets few attempts.
+    const hasEnough = isSlow || usual * recent.length >= LEAST_SUCCESSES;
     // A node that accepts nothing has either lost its role, or is among the failing nodes of `tooFewNodes`.
-    const isServed =
-      accepted > 0 ||
-      recentFailure?.failure?.kind === 'slowness' ||
-      (node === undefined && anywhere.lastSuccess > -Infinity);
+    const isServed = accepted > 0 || isSlow || (node === undefined && anywhere.lastSuccess > -Infinity);
     if (declinedSince === undefined || !isServed) return [];
     return {
       what: `${name} still failed in ${recent.length - accepted} of its last ${recent.length} attempts${node === undefined ? '' : ` at ${node}`}`,
@@ -483,8 +492,9 @@ function declines(name: string, { anywhere, byNode, usual }: Kind): Suspicion[] 
       failure: recentFailure?.failure as AttemptFailure,
       since: declinedSince,
       failedAt: recentFailure?.endedAt as number,
-      isSignificant: usual * recent.length >= LEAST_SUCCESSES && recent.length - accepted >= LEAST_FAILURES,
+      isSignificant: hasEnough && recent.length - accepted >= LEAST_FAILURES,
       name,
+      node,
     };
   });
 }

@@ -163,6 +163,19 @@ export const TROUBLES: readonly Trouble[] = [
     /did not succeed at n3/,
     'After a restart, one node refuses everything until it is restarted again, as `--outages` would do.',
   ),
+  doubts(
+    'throttled-until-restart',
+    OUTAGES,
+    /the rate limit is exceeded/,
+    'After a restart, one node throttles most requests until it is restarted again.',
+  ),
+  doubts(
+    'crawls-until-restart',
+    OUTAGES,
+    /the response took/,
+    'After a restart, one node takes 2 s for each request until it is restarted again.',
+  ),
+  passes('warms-up-slowly', OUTAGES, 'After a restart, one node takes 2 s for each request for 50 s.'),
   doubts('node-stops', CALM, /did not succeed at n3/, 'After 3 s, one node refuses everything for good.'),
   doubts(
     'node-stops',

@@ -156,8 +156,13 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       if (trouble === 'turns-away-briefly' && wasRestarted && upMs() < 8000 && random.below(2) === 0)
         throw new NotApplied('status 503');
       if (trouble === 'node-stays-dead' && wasRestarted && id === 'n3') throw new NotApplied('unavailable');
-      if (trouble === 'stuck-until-restart' && id === 'n3' && starts.items.length === 2)
-        throw new NotApplied('unavailable');
+      if (id === 'n3' && starts.items.length === 2) {
+        if (trouble === 'stuck-until-restart') throw new NotApplied('unavailable');
+        if (trouble === 'throttled-until-restart' && random.below(12) > 0)
+          throw new NotApplied('the rate limit is exceeded');
+        if (trouble === 'crawls-until-restart' || (trouble === 'warms-up-slowly' && upMs() < 50_000))
+          await host.clock.sleep(2000);
+      }
       if (trouble === 'node-stops' && id === 'n3' && upMs() > 3000) throw new NotApplied('unavailable');
       const safeModeMs = { 'safe-mode-ends': 35_000, 'safe-mode-stays': Infinity }[trouble ?? ''] ?? 0;
       if (starts.items.length > 2 && f !== 'read' && upMs() < safeModeMs)
