@@ -206,9 +206,13 @@ export class RecoveryCheck {
       while (mayWork && this.#mayStillErr)
         mayWork = await this.#withLoad(phase, source, () => this.#until(() => !this.#mayStillErr));
       // If a whole operation is failing, so are its keys and clients.
-      const first = problems.find(({ name }) => name !== undefined) ?? problems[0];
+      const inOrder = problems.toSorted(
+        (a, b) => Number(a.name === undefined) - Number(b.name === undefined),
+      );
+      const first = inOrder.find((one) => !this.#mayBeDueToLoad(one)) ?? inOrder[0];
       if (first === undefined) return true;
-      if (!this.#getsMoreTime(first)) return (this.#report(first, `${seconds} s`), false);
+      if (first.name === undefined || !this.#mayBeDueToLoad(first))
+        return (this.#report(first, `${seconds} s`), false);
       const slowly = { ...phase, perSecond: gentle.perSecond };
       return mayWork && (await this.#withLoad(slowly, source, () => this.#untilWorkGently(problems)));
     };
@@ -228,12 +232,9 @@ export class RecoveryCheck {
     if (areOutagesPostponed) await observe(() => finish(!hasRecovered));
   }
 
-  /** Returns whether the load itself may cause a problem, which then gets a second chance under a gentle load. */
-  #getsMoreTime(one: Suspicion): boolean {
-    const { hasProperties } = this.#request.workload;
-    return (
-      one.name !== undefined && (hasProperties || isSlow(one) || soundsLikeRateLimit(one.failure.message))
-    );
+  /** Returns whether the load itself may cause a problem, so that a gentle load could make it go away. */
+  #mayBeDueToLoad(one: Suspicion): boolean {
+    return this.#request.workload.hasProperties || isSlow(one) || soundsLikeRateLimit(one.failure.message);
   }
 
   /** Generates load until `watch` has ended, and resolves with its result when the last operation has ended too. */

@@ -189,6 +189,12 @@ export const TROUBLES: readonly Trouble[] = [
     /writes to x1 failed/,
     'After a restart, the writes to one key are refused for good.',
   ),
+  doubts(
+    'locked-while-slow',
+    EARLY_RESTART,
+    /writes to x1 failed/,
+    'The same happens while one node is slow for a minute.',
+  ),
   passes('lock-expires', EARLY_RESTART, 'The writes to one key are refused for 8 s after a restart.'),
   doubts(
     'pool-shrinks',

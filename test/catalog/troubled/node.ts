@@ -176,6 +176,10 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
         throw new NotApplied('a backup is running');
       if (trouble === 'key-stays-locked' && wasRestarted && f !== 'read' && request.key === 'x1')
         throw new NotApplied('the key is locked');
+      if (trouble === 'locked-while-slow' && wasRestarted) {
+        if (f !== 'read' && request.key === 'x1') throw new NotApplied('the key is locked');
+        if (id === 'n3' && upMs() < 60_000) await host.clock.sleep(2000);
+      }
       if (trouble === 'lock-expires' && wasRestarted && f !== 'read' && request.key === 'x1' && upMs() < 8000)
         throw new NotApplied('the key is locked');
       if (trouble === 'pool-shrinks' && wasRestarted && f !== 'read' && random.below(12) > 0)
