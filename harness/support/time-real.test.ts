@@ -38,5 +38,5 @@ test('after a restart, time begins at 0 again, and the previous beginning is kno
 });
 
 test('a high load average counts only while the cores are hardly idle', () => {
-  expect([0, 0.1, 0.4].map((idleShare) => slowdownFromLoad(16, 2, idleShare))).toEqual([8, 8, 1]);
+  expect([0, 0.02, 0.1, 0.4].map((idleShare) => slowdownFromLoad(16, 2, idleShare))).toEqual([8, 8, 2.5, 1]);
 });

@@ -38,11 +38,11 @@ const METER_MS = 900;
 const IDLE_ENOUGH = 0.25;
 
 /**
- * Returns how many processes share each core, according to the load average. That average lags by a minute, so it
- * is ignored while the cores have time to spare.
+ * Returns how many processes share each core, according to the load average. That average lags by a minute, and
+ * counts every thread that wakes up briefly, so the result is also limited by how much time the cores have to spare.
  */
 export const slowdownFromLoad = (load: number, processors: number, idleShare: number): number =>
-  idleShare >= IDLE_ENOUGH ? 1 : load / processors;
+  Math.max(1, Math.min(load / processors, IDLE_ENOUGH / Math.max(0, idleShare)));
 
 /** Returns a function that tells which share of the time the machine's cores have recently been idle, or 0 if unknown. */
 function idleShareMeter(): () => number {
