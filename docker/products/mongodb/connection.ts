@@ -167,8 +167,42 @@ export interface Hello {
  */
 const HELLO = { isMaster: 1 };
 
-export const helloOf = (node: Node, context: SystemContext): Promise<Hello> =>
-  commandOnce(node, HELLO, context);
+/** A client that has not polled its node for this long is closed, in ms. */
+const POLLER_IDLE_MS = 3_000;
+/** For each node, a client whose last poll succeeded and that is not in use, with the timer that will close it. */
+const pollers = new WeakMap<Node, { readonly client: MongoClient; readonly timer: NodeJS.Timeout }>();
+
+/**
+ * Asks a node for its state, and keeps the connection for the next call. Every node is polled five times a second, and a new
+ * client costs both sides far more than the command does.
+ */
+export async function helloOf(node: Node, context: SystemContext): Promise<Hello> {
+  const { settings, time, signal } = context;
+  using limit = deadline(time, REQUEST_TIMEOUT_MS, signal);
+  const reused = takePoller(node);
+  const client = reused ?? (await connectTo([node], settings, { ...DIRECT, ...withoutRetries(settings) }));
+  const close = (): void => void client.close();
+  try {
+    const hello = await untilAborted(limit.signal, close, () => client.db('admin').command(HELLO));
+    const closeIdle = (): void => void takePoller(node)?.close();
+    closeIdle();
+    pollers.set(node, { client, timer: setTimeout(closeIdle, POLLER_IDLE_MS).unref() });
+    return hello;
+  } catch (error) {
+    close();
+    // The node may merely have been restarted since the last poll.
+    if (reused && !limit.signal.aborted)
+      return await commandOnce(node, HELLO, { ...context, signal: limit.signal });
+    throw error;
+  }
+}
+
+function takePoller(node: Node): MongoClient | undefined {
+  const { client, timer } = pollers.get(node) ?? {};
+  clearTimeout(timer);
+  pollers.delete(node);
+  return client;
+}
 
 /** A placeholder for whichever server the library selects. */
 const DISCOVERED = Symbol('discovered');

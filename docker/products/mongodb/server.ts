@@ -109,6 +109,13 @@ export function programRecipe(
   };
 }
 
+/**
+ * The script that creates the files of a member that has not joined a replica set yet. `$0` is the server's program, which
+ * `--upgrade` causes to exit once it has opened its database. The name of the replica set is not stored.
+ */
+const INITIALIZE_SCRIPT = `mkdir ${FIRST_FOLDER} && exec "$0" --upgrade --dbpath ${FIRST_FOLDER} --replSet any \
+  --nounixsocket --wiredTigerEngineConfigString 'log=(file_max=256KB)'`;
+
 /** Returns the recipe for a server that stores data. */
 export function mongodRecipe(
   self: Member,
@@ -133,8 +140,10 @@ export function mongodRecipe(
     ...(!isVersion42(settings) && { minSnapshotHistoryWindowInSeconds: 2 }),
   };
   const allArgs = [...args, ...Object.entries(flags).flatMap(([name, value]) => [`--${name}`, value])];
+  const recipe = programRecipe('mongod', self, settings, allArgs, { ...parameters, ...(isSmall && small) });
   return {
-    ...programRecipe('mongod', self, settings, allArgs, { ...parameters, ...(isSmall && small) }),
+    ...recipe,
+    initialData: ['sh', '-c', INITIALIZE_SCRIPT, recipe.command[0] as string],
     files: filesOf(self, FIRST_FOLDER),
   };
 }

@@ -109,6 +109,8 @@ export default defineSystem({
       settings: { electionTimeoutMillis: 2_000, heartbeatIntervalMillis: 500 },
     };
     await commandOnce(nodes[0] as Node, { replSetInitiate: config }, context, INITIATE_TIMEOUT_MS);
+    // The first election would otherwise wait for its timeout.
+    while (!(await stepUp(nodes[0] as Node, context))) await context.time.sleep(100, context.signal);
     // Wait for every member's initial sync, because until then a member cannot serve reads or be elected.
     for (const node of nodes)
       while (
@@ -164,6 +166,17 @@ export default defineSystem({
   promises: (options, workload) =>
     workload === 'sessions' || workload === 'own-keys' ? promisesToSessions(options) : promisesOf(options),
 });
+
+/** Makes a node call an election unless it knows a primary, and returns whether there is a primary afterward. */
+async function stepUp(node: Node, context: SystemContext): Promise<boolean> {
+  try {
+    if ((await helloOf(node, context)).primary === undefined)
+      await commandOnce(node, { replSetStepUp: 1 }, context);
+    return true;
+  } catch {
+    return false;
+  }
+}
 
 function requireMember({ primary, secondary, ismaster }: Hello): void {
   if (primary === undefined) throw new Error('it knows no primary');
