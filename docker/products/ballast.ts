@@ -27,6 +27,8 @@ const BEFORE_MS = 700;
 const DURING_MS = 3000;
 /** The pause between two changes during a maintenance command, in ms. */
 const PAUSE_MS = 300;
+/** The pause between two rewrites of the same rows, in ms. */
+const REWRITE_PAUSE_MS = 2;
 
 export const slicesOf = ({ options }: Pick<Settings, 'options'>): number =>
   Number(options['ballast'] ?? 0) / SLICE;
@@ -93,12 +95,15 @@ export function ignoreUnlessViolation(error: unknown): void {
  * concurrent changes.
  *
  * @param changeSlice advances one slice to its next version, through a connection that `command` does not use
+ * @param rewrite writes a few rows of a slice again, without changing them. In the other half of the calls, it is
+ * repeated rapidly while the command runs, so that the command meets many short-lived versions of the same rows.
  */
 export async function amidChanges<T>(
   slices: number,
   changeSlice: (slice: number) => Promise<void>,
   { time }: SystemContext,
   command: () => Promise<T>,
+  rewrite?: (slice: number) => Promise<unknown>,
 ): Promise<T> {
   if (slices === 0) return await command();
   const random = seeded(time.now() / 1000);
@@ -107,14 +112,18 @@ export async function amidChanges<T>(
   const end = time.now() + BEFORE_MS * 1e6;
   for (let i = 0; i < slices && time.now() < end; i++) await change();
   // The long transactions of bulk changes keep dead rows from being removed, which would hide some races.
-  if (random.fraction() < 0.5) return await command();
+  const [step, pauseMs] =
+    random.fraction() < 0.5
+      ? [rewrite && (() => rewrite(next % slices).catch(ignoreUnlessViolation)), REWRITE_PAUSE_MS]
+      : [change, PAUSE_MS];
+  if (step === undefined) return await command();
   const running = command();
   const ended = running.then(
     () => true,
     () => true,
   );
   const last = time.now() + DURING_MS * 1e6;
-  while (time.now() < last && !(await Promise.race([ended, time.sleep(PAUSE_MS).then(() => false)])))
-    await change();
+  while (time.now() < last && !(await Promise.race([ended, time.sleep(pauseMs).then(() => false)])))
+    await step();
   return await running;
 }

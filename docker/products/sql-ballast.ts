@@ -125,9 +125,10 @@ export async function amidBulkChanges<T>(
   table: BallastTable,
   context: SystemContext,
   command: () => Promise<T>,
+  rewrite?: (slice: number) => Promise<unknown>,
 ): Promise<T> {
   const { signal } = context;
   const { length } = await session.query('SELECT slice FROM ballast_versions', [], signal);
   const change = (slice: number) => session.transaction((query) => changeSlice(query, table, slice), signal);
-  return await amidChanges(length, change, context, command);
+  return await amidChanges(length, change, context, command, rewrite);
 }

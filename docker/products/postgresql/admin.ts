@@ -1,5 +1,5 @@
 import { type AdminOperation, deadline, type Node, type Random, seeded, type SystemContext } from 'labrys';
-import { ignoreUnlessViolation } from '../ballast.ts';
+import { fillerKey, ignoreUnlessViolation, SLICE } from '../ballast.ts';
 import { amidBulkChanges } from '../sql-ballast.ts';
 import type { Query, Session } from '../sql-session.ts';
 import { tablesInUse, type WorkloadTable } from '../sql-variations.ts';
@@ -30,11 +30,22 @@ const CHECKED_MS = 15_000;
  */
 const PREPARED_MS = 800;
 
+/** The number of filler rows that are rewritten again and again during a command. */
+const REWRITTEN = 40;
+
 /** The B-tree on a table's key. */
 const onKey = ({ key: column }: WorkloadTable): readonly [string, KeyIndex] => [
   'by a new B-tree',
   { definition: () => `btree (${column})`, finds: (key, given) => `${key} = ${given}` },
 ];
+
+/**
+ * Returns a statement that creates new versions of the first filler rows of a slice. It changes no value, so the
+ * updates can be heap-only, and it need not wait for the disk.
+ */
+const rewriteOf = ({ name, key, value }: WorkloadTable, slice: number): string =>
+  `UPDATE ${name} SET ${value} = ${value} WHERE set_config('synchronous_commit', 'off', true) = 'off'
+    AND ${key} BETWEEN '${fillerKey(slice * SLICE)}' AND '${fillerKey(slice * SLICE + REWRITTEN - 1)}'`;
 
 /** One execution of a command on a table that has no partitions, or on one partition. */
 interface Execution {
@@ -182,7 +193,7 @@ function onTables({ about, run, probe, isOnline }: TableCommand): AdminOperation
           return run({ query, reader, leaf, table, random, context, check });
         };
         const end = time.now() + REPEAT_MS * 1e6;
-        await amidBulkChanges(other, ballastIn(table, settings), context, async () => {
+        const command = async (): Promise<void> => {
           isRunning = true;
           await runOn(0);
           // If a repetition of the command fails, stop without throwing. The earlier executions have taken effect, so
@@ -192,7 +203,9 @@ function onTables({ about, run, probe, isOnline }: TableCommand): AdminOperation
           } catch (error) {
             ignoreUnlessViolation(error);
           }
-        });
+        };
+        const rewrite = (slice: number) => other.query(rewriteOf(table, slice), [], signal);
+        await amidBulkChanges(other, ballastIn(table, settings), context, command, rewrite);
         const after = probe && (await stateOf());
         if (probe === undefined) effects.push(`${first}: the command has completed`);
         else if (after !== before)
