@@ -26,6 +26,15 @@ const bind = (source: string, read_only?: boolean): Mount => ({
   read_only,
 });
 
+test('a node whose health another one waits for is connected to the network first', () => {
+  const api = { image: 'api', depends_on: { db: { condition: 'service_healthy' } } };
+  const { services } = copyOf(project({ api, db: { image: 'db' } }), ['api', 'db']);
+  expect(services['api-labrys-net']?.depends_on).toEqual({
+    'db-labrys-net': { condition: 'service_started' },
+  });
+  expect(services['db-labrys-net']).not.toHaveProperty('depends_on');
+});
+
 test('no volume or network of the copy can be the user’s', () => {
   const volumes = {
     named: { name: 'precious' },

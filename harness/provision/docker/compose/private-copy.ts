@@ -7,6 +7,7 @@ import { sha256 } from '../../../support/sha256.ts';
 import { AGENT_IMAGE } from '../agent/agent.ts';
 import type { EngineFacts } from '../engine/describe-engine.ts';
 import { NODE } from '../engine/labels.ts';
+import { awaitedIn } from './health-watch.ts';
 import { hasOwnAddress, nodesOf, unescaped, type Model, type ComposeService } from './model.ts';
 import { privateFiles, privateMount, socketsOf, type Copies } from './mounts.ts';
 
@@ -201,6 +202,15 @@ export function privateCopy(model: Model, request: CopyRequest): Model {
       if (nodes.includes(name)) Object.assign(services, withHolder(own, separate, request, isConnected));
       else services[own] = separate;
     }
+  // The engine connects one container to its networks at a time. The nodes whose health others wait for go first.
+  const holders = nodes.flatMap(expand).map(holderOf);
+  const urgent = awaitedIn({ ...model, services })
+    .map(holderOf)
+    .filter((name) => holders.includes(name));
+  const afterUrgent = Object.fromEntries(urgent.map((name) => [name, { condition: 'service_started' }]));
+  for (const name of holders)
+    if (urgent.length > 0 && !urgent.includes(name))
+      services[name] = { ...services[name], depends_on: afterUrgent };
   const networks = {
     default: {},
     ...model.networks,
