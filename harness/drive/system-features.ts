@@ -15,10 +15,12 @@ const armTimeoutMs = 3000;
 /**
  * Returns the system's optional features, bound to the nodes of this run and with a timeout on every request.
  *
+ * @param readiness Its signal, which interrupts the run, also ends an administrative operation, because that has nothing
+ * to heal.
  * @param onAdminError called when an administrative operation fails
  */
 export function featuresOf(
-  readiness: Readiness,
+  readiness: Readiness & { readonly signal: AbortSignal },
   { nodes, services }: Pick<Cluster, 'nodes' | 'services'>,
   onAdminError?: (error: unknown, during: { readonly command: string; readonly node: string }) => void,
 ): Features {
@@ -29,12 +31,12 @@ export function featuresOf(
     {
       atLeader,
       run: (at: Node) =>
-        withTimeout(time, adminTimeoutMs, undefined, (signal) => run(at, { settings, time, signal })).catch(
-          (error: unknown) => {
-            onAdminError?.(error, { command: name, node: at.name });
-            throw error;
-          },
-        ),
+        withTimeout(time, adminTimeoutMs, readiness.signal, (signal) =>
+          run(at, { settings, time, signal }),
+        ).catch((error: unknown) => {
+          onAdminError?.(error, { command: name, node: at.name });
+          throw error;
+        }),
     },
   ]);
   const addressOf = (name: string, port: number): string => {

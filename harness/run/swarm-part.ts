@@ -50,6 +50,7 @@ export async function runPart(
   interrupts: NonNullable<EngineOptions['interrupts']>,
 ): Promise<FinishedPart> {
   const prepared = stoppingEarly(await prepare(system, options), command, known);
+  interrupts.discard?.throwIfAborted();
   const plan = { ...prepared.plan, night: night && { ...night, isPart: true } };
   const run = await recordTest({ ...prepared, plan, initialCopies }, options, observer, {
     needsMap,
