@@ -4,7 +4,7 @@ import type { Finding } from './finding.ts';
 import { count } from './operation-phrases.ts';
 
 /** The machine counts as overloaded while its processes run at least this many times slower than on an idle machine. */
-const OVERLOADED = 8;
+export const OVERLOADED = 8;
 /** On an overloaded machine, a pass requires this fraction of the requested rate. */
 const LEAST_RATE = 0.25;
 

@@ -2,10 +2,11 @@
  * Runs several tests on real nodes at once. One of them runs in this process, and each of the others in a {@link Child},
  * so that neither the state of the user's modules nor the time for a report affects another test.
  */
+import { cpus, loadavg } from 'node:os';
 import { waitingFor } from '../support/waiting.ts';
 import { Child } from './child.ts';
 import type { EngineOptions, Observer } from './run-test.ts';
-import { expectedUse, hasRoom, measureBusyProcessors, type Place } from './side-by-side.ts';
+import { ExpectedUse, hasRoom, measureBusyProcessors, type Place } from './side-by-side.ts';
 import { runPart, type FinishedPart, type PartRequest } from './swarm-part.ts';
 
 /** If this many tests in a row cannot run, the others would probably fail in the same way. */
@@ -35,10 +36,7 @@ export class ConcurrentTests implements AsyncDisposable {
   readonly #children: Child[] = [];
   readonly #freeBytes = process.availableMemory();
   readonly #failed = new AbortController();
-  /** How many cores each test used, in every measurement during which no test was starting. */
-  readonly #samples: number[] = [];
-  /** The latest estimate. It is forgotten when another test begins its load, so that it admits only a few tests. */
-  #processorsPerTest: number | undefined;
+  readonly #expectedUse: ExpectedUse;
 
   /**
    * @param observer It receives the progress of the oldest running test, and everything else from all tests.
@@ -47,6 +45,7 @@ export class ConcurrentTests implements AsyncDisposable {
   constructor(processors: number, observer: Observer, signals: Signals, where?: 'children') {
     this.#runsHere = where === undefined;
     this.#processors = processors;
+    this.#expectedUse = new ExpectedUse(processors);
     this.#observer = observer;
     const discard = AbortSignal.any([signals.discard, this.#failed.signal]);
     this.#signals = { ...signals, discard };
@@ -71,15 +70,13 @@ export class ConcurrentTests implements AsyncDisposable {
         continue;
       }
       if (this.#hasRoom(place.isLight)) break;
-      const loaded = this.#running.length - this.#starting;
+      // A test that is starting uses either much more or much less than it will later.
+      const isTypical = this.#starting === 0;
       const busyProcessors = await Promise.race([measureBusyProcessors(), anyEnded]);
-      if (busyProcessors === undefined || loaded === 0) continue;
-      const latest = busyProcessors / loaded;
-      // A start is charged to the other tests, so such a measurement is too high to be remembered.
-      const isTypical = loaded === this.#running.length;
-      this.#processorsPerTest = expectedUse([...this.#samples, latest]);
-      if (isTypical) this.#samples.push(latest);
+      if (isTypical && busyProcessors !== undefined)
+        this.#expectedUse.add(busyProcessors, this.#running.length);
     }
+    if (this.#running.length === 0) this.#expectedUse.clear();
     this.#failed.signal.throwIfAborted();
   }
 
@@ -92,7 +89,8 @@ export class ConcurrentTests implements AsyncDisposable {
     const usage = {
       areLight: this.#running.map(({ place }) => place?.isLight === true),
       starting: this.#starting,
-      processorsPerTest: this.#processorsPerTest,
+      processorsPerTest: this.#expectedUse.perTest,
+      loadPerProcessor: (loadavg()[0] ?? 0) / cpus().length,
       freeBytes,
       usedBytes: this.#freeBytes - freeBytes,
     };
@@ -107,7 +105,6 @@ export class ConcurrentTests implements AsyncDisposable {
         ? undefined
         : (this.#children.find((one) => isFree(one) && !one.call.$closed) ?? this.#newChild(request));
     const starting = new DisposableStack();
-    starting.defer(() => (this.#processorsPerTest = undefined));
     if (child) starting.use(waitingFor('the next test to start'));
     const test: RunningTest = { place, child, starting, ended: Promise.resolve() };
     this.#running.push(test);

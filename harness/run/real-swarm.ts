@@ -3,6 +3,7 @@ import { rmSync } from 'node:fs';
 import { readHistory } from '../judge/read-history.ts';
 import { reproduceCommand, type Test } from '../plan/command-line.ts';
 import { prepare } from '../plan/prepare.ts';
+import { isMaintenance } from '../plan/swarm/draw-faults.ts';
 import { recordedOf } from '../plan/swarm/outcome.ts';
 import type { TestOptions } from '../plan/test-options.ts';
 import { registerRun } from '../provision/run-registry.ts';
@@ -102,11 +103,15 @@ async function runTests(
     { ...observer, onVerdict },
     { ...interrupted, discard: ended },
   );
-  const placeOf = async (options: TestOptions): Promise<Place> => {
-    const plan = processors > 1 ? (await prepare(system, options)).plan : undefined;
-    return plan && runsOnThisMachine(plan) ? { isLight: hasLightLoad(plan) } : undefined;
+  const describe = async (options: TestOptions): Promise<{ place: Place; isQuiet: boolean }> => {
+    if (processors <= 1) return { place: undefined, isQuiet: false };
+    const { plan, faults } = await prepare(system, options);
+    return {
+      place: runsOnThisMachine(plan) ? { isLight: hasLightLoad(plan) } : undefined,
+      isQuiet: faults.values().every(isMaintenance),
+    };
   };
-  for await (const { number, test: options, place } of inStartingOrder(tests, placeOf)) {
+  for await (const { number, test: options, place } of inStartingOrder(tests, describe)) {
     await concurrent.untilRoom(place);
     // If the swarm was interrupted between two tests, one more begins and ends at once, in order to record that.
     if (finished.isStuck || finished.isInterrupted || ended.aborted) break;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { expectedUse, hasRoom, inStartingOrder } from './side-by-side.ts';
+import { ExpectedUse, hasRoom, inStartingOrder } from './side-by-side.ts';
 
 const GB = 2 ** 30;
 const [LIGHT, HEAVY] = [true, false];
@@ -7,8 +7,8 @@ const [LIGHT, HEAVY] = [true, false];
 test.each([
   ['any test starts if none is running', 1, [], 5, HEAVY, true],
   ['light tests share two cores', 2, [LIGHT, LIGHT], 0.4, LIGHT, true],
-  ['the next test must fit too', 2, [LIGHT, LIGHT, LIGHT], 0.55, LIGHT, false],
-  ['other programs count', 2, [LIGHT], 1.1, LIGHT, false],
+  ['at least half of the next test must fit', 2, [LIGHT, LIGHT, LIGHT], 0.6, LIGHT, false],
+  ['other programs count', 2, [LIGHT], 1.4, LIGHT, false],
   ['a heavy test waits for the light ones', 4, [LIGHT], 0.1, HEAVY, false],
   ['nothing joins a heavy test, even while it is idle', 4, [HEAVY], 0.1, LIGHT, false],
   ['heavy tests share a large machine', 16, [HEAVY, HEAVY], 1.5, HEAVY, true],
@@ -21,7 +21,7 @@ test.each([
   ['without a measurement, a second test gets the second core', [LIGHT], 1, undefined, true],
   ['a third test needs a measurement', [LIGHT, LIGHT], 1, undefined, false],
   ['a test may start while another waits for its nodes', [LIGHT, LIGHT], 1, 0.5, true],
-  ['room is kept for a test that is starting', [LIGHT, LIGHT], 1, 0.7, false],
+  ['room is kept for a test that is starting', [LIGHT, LIGHT], 1, 0.85, false],
   ['no more tests start at once than there are cores', [LIGHT, LIGHT, LIGHT], 2, 0.1, false],
 ])('%s', (_, areLight, starting, processorsPerTest, expected) => {
   const usage = { areLight, starting, processorsPerTest, usedBytes: GB, freeBytes: 8 * GB };
@@ -34,6 +34,20 @@ test('a large machine is measured too, because other programs may be using it', 
   expect(hasRoom(64, { ...usage, areLight: [HEAVY] }, HEAVY)).toBe(false);
 });
 
+test('a third test does not start if it would raise the load average to that of an overloaded machine', () => {
+  const usage = {
+    areLight: [LIGHT, LIGHT],
+    starting: 0,
+    processorsPerTest: 0.5,
+    usedBytes: GB,
+    freeBytes: 8 * GB,
+  };
+  expect([5, 6].map((loadPerProcessor) => hasRoom(2, { ...usage, loadPerProcessor }, LIGHT))).toEqual([
+    true,
+    false,
+  ]);
+});
+
 test('a test does not start without memory for it', () => {
   const memory = { usedBytes: 2 * GB, freeBytes: 4 * GB };
   expect(hasRoom(8, { areLight: [LIGHT], starting: 0, processorsPerTest: 0.1, ...memory }, LIGHT)).toBe(
@@ -41,19 +55,39 @@ test('a test does not start without memory for it', () => {
   );
 });
 
-// A heavy test is written as `h` and a light one as `l`. A capital letter means that the test has outages.
+// A light test is written as `l`, a heavy one that is quiet as `q`, and any other as `h`.
 test.each([
   ['hhlhlhll', [2, 4, 6, 7, 0, 1, 3, 5]],
-  ['hHhH', [0, 1, 2, 3]],
-  ['hlllLllllLhlHL', [4, 9, 1, 2, 3, 5, 6, 7, 8, 0, 13, 11, 10, 12]],
-])('the light tests of %s go first', async (letters, expected) => {
-  const tests = letters.split('').map((one) => ({ isLight: /l/i.test(one), outages: /[A-Z]/.test(one) }));
-  const order = inStartingOrder(tests, async ({ isLight }) => ({ isLight }));
+  ['hqlhq', [2, 1, 4, 0, 3]],
+  ['hlllllllllhlql', [1, 2, 3, 4, 5, 6, 7, 8, 9, 0, 11, 13, 12, 10]],
+])('the light tests of %s go first, and then the quiet ones', async (letters, expected) => {
+  const order = inStartingOrder(letters.split(''), async (one) => ({
+    place: { isLight: one === 'l' },
+    isQuiet: one === 'q',
+  }));
   expect(await Array.fromAsync(order, ({ number }) => number)).toEqual(expected);
 });
 
-test('a moment in which the tests are idle does not lower what is expected of them', () => {
-  expect(expectedUse([0.8, 0.4])).toBe(0.4);
-  expect(expectedUse([...Array.from({ length: 39 }, () => 0.8), 0.4])).toBeCloseTo(0.79);
-  expect(expectedUse([...Array.from({ length: 39 }, () => 0.4), 0.8])).toBe(0.8);
+/** Returns the estimate after some measurements on two cores. */
+function estimateOf(tests: number, busy: readonly number[]): number | undefined {
+  const use = new ExpectedUse(2);
+  for (const one of busy) use.add(one, tests);
+  return use.perTest;
+}
+
+test('a moment in which the tests are idle hardly lowers what is expected of them', () => {
+  expect(estimateOf(2, [0.4])).toBeUndefined();
+  expect(estimateOf(2, [1.8, 1.8, 1.8, 1.8, 1.8, 1.8, 0.4])).toBeCloseTo(0.8);
+});
+
+test.each([3, 4, 5, 8])('if %i tests saturate the cores, the first that ends is not replaced', (tests) => {
+  const areLight = Array.from({ length: tests - 1 }, () => LIGHT);
+  const usage = {
+    areLight,
+    starting: 0,
+    processorsPerTest: estimateOf(tests, [2, 2, 2]),
+    usedBytes: GB,
+    freeBytes: 8 * GB,
+  };
+  expect(hasRoom(2, usage, LIGHT)).toBe(false);
 });

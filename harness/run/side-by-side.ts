@@ -1,8 +1,8 @@
 /** Decides when the machine has room for another test on real nodes. */
 import { cpus, getPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { OVERLOADED } from '../judge/overload.ts';
 import { LIGHT_RATE } from '../plan/swarm/swarm-kind.ts';
-import type { TestOptions } from '../plan/test-options.ts';
 import type { Plan } from '../record/plan.ts';
 
 /**
@@ -23,24 +23,21 @@ const GROUP = 10;
 
 /**
  * Yields the tests of a swarm in the order in which they should start, each with its index in `tests`. In each group, the
- * light tests go first, because several at once find most bugs sooner than a heavy one. Those with outages lead them,
- * since they take longest and would otherwise be left running alone.
+ * light tests go first, because several at once find most bugs sooner than a heavy one. The quiet tests follow, which
+ * complete several times as many operations as those whose nodes are often down.
  */
-export async function* inStartingOrder<T extends Pick<TestOptions, 'outages'>>(
+export async function* inStartingOrder<T>(
   tests: readonly T[],
-  placeOf: (test: T) => Promise<Place>,
+  describe: (test: T) => Promise<{ readonly place: Place; readonly isQuiet: boolean }>,
 ): AsyncGenerator<{ readonly number: number; readonly test: T; readonly place: Place }> {
   for (let first = 0; first < tests.length; first += GROUP) {
-    const group = tests.slice(first, first + GROUP).map((test, i) => ({ number: first + i, test }));
     const postponed = [];
-    for (const one of group.toSorted(
-      (a, b) => Number(b.test.outages === true) - Number(a.test.outages === true),
-    )) {
-      const next = { ...one, place: await placeOf(one.test) };
+    for (const [i, test] of tests.slice(first, first + GROUP).entries()) {
+      const next = { number: first + i, test, ...(await describe(test)) };
       if (next.place?.isLight) yield next;
       else postponed.push(next);
     }
-    yield* postponed.toSorted((a, b) => a.number - b.number);
+    yield* postponed.toSorted((a, b) => Number(b.isQuiet) - Number(a.isQuiet));
   }
 }
 
@@ -52,6 +49,8 @@ export interface Usage {
   readonly starting: number;
   /** The average number of cores that a test uses once it has begun its load, if that has been measured. */
   readonly processorsPerTest: number | undefined;
+  /** The machine's load average divided by its number of cores. It is 0 if the operating system reports none. */
+  readonly loadPerProcessor?: number;
   readonly usedBytes: number;
   readonly freeBytes: number;
 }
@@ -62,14 +61,17 @@ export interface Usage {
  * Only a second light test may start without a measurement, and each of the two is then given a core of its own.
  */
 export function hasRoom(processors: number, usage: Usage, isNextLight: boolean): boolean {
-  const { areLight, starting, processorsPerTest = 1, usedBytes, freeBytes } = usage;
+  const { areLight, starting, processorsPerTest = 1, loadPerProcessor = 0, usedBytes, freeBytes } = usage;
   const { length } = areLight;
   if (length === 0) return true;
   if (usage.processorsPerTest === undefined && (length > 1 || !isNextLight)) return false;
+  // A server with many threads can make others wait long before the cores are fully used.
+  if (length > 1 && (loadPerProcessor * (length + 1)) / length >= OVERLOADED) return false;
   // A start keeps a core busy.
   if (starting >= (isNextLight ? processors : 1)) return false;
   const reserved = HEAVY_PROCESSORS * areLight.filter((one) => !one).length;
-  const needed = isNextLight ? processorsPerTest : HEAVY_PROCESSORS;
+  // The number of light tests that fit is rounded to the nearest whole number, because a slight delay does no harm.
+  const needed = isNextLight ? processorsPerTest / 2 : HEAVY_PROCESSORS;
   return (
     reserved + needed <= processors &&
     length * processorsPerTest + needed <= processors &&
@@ -77,17 +79,39 @@ export function hasRoom(processors: number, usage: Usage, isNextLight: boolean):
   );
 }
 
-/** The mean of the measurements counts once there are this many, which cover about the length of a test. */
-const ENOUGH_SAMPLES = 30;
+/** An estimate needs `least` measurements, and is based on the latest `most`. */
+const SAMPLES = { least: 3, most: 15 };
+/** Cores that are this busy are saturated, and the tests are assumed to need this many times what they get. */
+const SATURATED = { share: 0.95, factor: 1.25 };
 
 /**
- * Returns how many cores a test is expected to use, given all measurements of that so far. The latest one alone would
- * admit too many tests whenever the running ones are idle for a moment, for example during an election.
+ * Estimates how many cores a test needs. A single measurement would admit too many tests whenever the running ones are
+ * idle for a moment, for example during an election.
  */
-export function expectedUse(samples: readonly number[]): number {
-  const recent = samples.slice(-4 * ENOUGH_SAMPLES);
-  const mean = recent.reduce((sum, one) => sum + one, 0) / recent.length;
-  return Math.max(samples.at(-1) ?? 0, samples.length >= ENOUGH_SAMPLES ? mean : 0);
+export class ExpectedUse {
+  readonly #processors: number;
+  readonly #samples: number[] = [];
+
+  constructor(processors: number) {
+    this.#processors = processors;
+  }
+
+  /** Adds a measurement of how many cores were busy while a number of tests were running. */
+  add(busyProcessors: number, tests: number): void {
+    // The more the tests starve each other, the less each of them appears to use.
+    const factor = busyProcessors >= SATURATED.share * this.#processors ? SATURATED.factor : 1;
+    if (this.#samples.push((factor * busyProcessors) / tests) > SAMPLES.most) this.#samples.shift();
+  }
+
+  /** The number of cores, or undefined if there are too few measurements. */
+  get perTest(): number | undefined {
+    const { length } = this.#samples;
+    return length < SAMPLES.least ? undefined : this.#samples.reduce((sum, one) => sum + one) / length;
+  }
+
+  clear(): void {
+    this.#samples.length = 0;
+  }
 }
 
 /**

@@ -148,13 +148,11 @@ test('a swarm on real nodes spends its time on different tests, and a shorter on
       const tests = divideRealSwarm(options);
       expect(tests.map(({ time }) => time)).toEqual(Array.from({ length: count }, () => 30_000));
       expect(tests[0]).toMatchObject({ ...options, time: 30_000, outages: false });
-      expect(tests.at(-1)?.outages).toBe(true);
+      expect(tests[1]?.outages).toBe(true);
       const seeds = [...tests, ...divideRealSwarm({ ...options, seed: seed + 1 })].map((one) => one.seed);
       expect(new Set(seeds).size).toBe(2 * count);
       const longer = divideRealSwarm({ ...options, time: 2 * options.time }).slice(0, count);
-      expect(longer.with(count - 1, { ...longer.at(-1), outages: true }).map(withRole)).toEqual(
-        tests.map(withRole),
-      );
+      expect(longer.map(withRole)).toEqual(tests.map(withRole));
       for (const one of tests) expect(divideRealSwarm(one)).toEqual([one]);
     }),
   );

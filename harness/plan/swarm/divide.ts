@@ -45,14 +45,17 @@ const SEED_STEP = 1_000_003;
 /** Returns the seed of a test in a swarm on real nodes. The first test uses the swarm's own seed. */
 export const realSeedAt = ({ seed, number }: SwarmPosition): number => (seed + number * SEED_STEP) % 2 ** 32;
 
+/** The tests among every ten that have outages, counting from 0. They take longest, so they must not be the last. */
+const WITH_OUTAGES = [1, 5];
+
 /**
  * Divides a swarm on real nodes into tests of about 30 s, each with its own seed, so that one unlucky choice of
  * workload, settings or faults does not determine the result. If the test is not a swarm, the result contains only that
  * test.
  *
  * Lengthening a swarm adds tests without changing the seeds and purposes of the earlier tests. Unless `outages` is
- * given, only every fifth test and the last test check for lasting damage by killing each node in turn, because that
- * check is slow.
+ * given, only two of every ten tests check for lasting damage by killing each node in turn,
+ * because that check is slow.
  */
 export function divideRealSwarm(options: TestOptions): readonly TestOptions[] {
   const { nemesis, position: given, time: ms = TIME_MS.test } = options;
@@ -66,7 +69,7 @@ export function divideRealSwarm(options: TestOptions): readonly TestOptions[] {
       position,
       time: Math.round(ms / slots),
       seed: realSeedAt(position),
-      outages: options.outages ?? (number % 5 === 4 || number === slots - 1),
+      outages: options.outages ?? WITH_OUTAGES.includes(number % 10),
     };
   });
 }

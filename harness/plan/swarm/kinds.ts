@@ -106,8 +106,9 @@ export const realCluster: SwarmKind = {
   ],
   any: { scenario: 0.65, tour: 0 },
   tourPart: (index) => ({ part: index % 4, parts: 4 }),
-  // A real system takes seconds to replace a leader or to give up on a connection.
-  shapes: { other: REAL, tour: { ...REAL, intervalsMs: () => [500, 1000, 3000] } },
+  // With longer faults, a test of the tour would end before it had injected all of its kinds. The mixes and the
+  // scenarios have the faults that last long enough for a failover.
+  shapes: { other: REAL, tour: { ...REAL, intervalsMs: () => [400, 800, 1500] } },
   variantsOf: () => [undefined],
   drawFaults: drawByRole,
 };
