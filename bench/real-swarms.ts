@@ -84,6 +84,21 @@ async function labrys(checkout: string, test: string, limitMs = 0) {
 
 type Measurement = (checkout: string, seed: string) => Promise<string>;
 
+/** Measures Labrys' own CPU time for each operation. The disk fault makes the nodes use labfs. */
+const overheadOf =
+  (system: string): Measurement =>
+  async (checkout, seed) => {
+    const test = `${system} -w register --nemesis slow-disk:one --time 25s --seed ${seed}`;
+    const { result, lines } = await labrys(checkout, test);
+    assert.equal(result.verdict, 'pass', result.sentence);
+    const [from, to] = lines.flatMap(({ text, own }) => {
+      const ok = /^ +[12]\d s {2}main +(\d+) ok/.exec(text)?.[1];
+      return ok === undefined ? [] : { own, ok: Number(ok) };
+    });
+    assert.ok(from && to);
+    return `${((1000 * (to.own - from.own)) / (to.ok - from.ok)).toFixed(2)} ms of CPU time per operation`;
+  };
+
 const MEASUREMENTS: Record<string, Measurement> = {
   // A swarm finds bugs in every version of etcd, unless it avoids snapshots, watches and some forms of operations.
   async throughput(checkout, seed) {
@@ -122,17 +137,8 @@ const MEASUREMENTS: Record<string, Measurement> = {
       await compose([...project, 'down', '--volumes', '--timeout', '0']);
     }
   },
-  async overhead(checkout, seed) {
-    const test = `etcd -w register --nemesis slow-disk:one --time 25s --seed ${seed}`;
-    const { result, lines } = await labrys(checkout, test);
-    assert.equal(result.verdict, 'pass', result.sentence);
-    const [from, to] = lines.flatMap(({ text, own }) => {
-      const ok = /^ +[12]\d s {2}main +(\d+) ok/.exec(text)?.[1];
-      return ok === undefined ? [] : { own, ok: Number(ok) };
-    });
-    assert.ok(from && to);
-    return `${((1000 * (to.own - from.own)) / (to.ok - from.ok)).toFixed(2)} ms of CPU time per operation`;
-  },
+  'overhead-etcd': overheadOf('etcd'),
+  'overhead-postgresql': overheadOf('postgresql'),
   // The least that any program in Node needs: it sends requests at the same rate, and neither records nor checks them.
   async 'overhead-floor'() {
     using data = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
