@@ -22,3 +22,20 @@ test('however rare cancels are, a waiting job is canceled until that has succeed
     }),
   );
 });
+
+test.for([
+  ['strict', Number.MIN_VALUE, ['j1', 'j2']],
+  ['strict', 0, []],
+  ['fifo', Number.MIN_VALUE, []],
+] as const)(
+  'with the order %s and fail=%d, the jobs %j fail because others wait for them',
+  ([order, fail, expected]) => {
+    const random = seeded(1);
+    const producer = jobs.main({ ...jobs.defaults, order, fail }, random) as OperationGenerator<JobsOps>;
+    const value = ['a', 'b', 'b', 'b', 'b'].map((group, i) => ({ id: `j${i}`, group, url: '' }));
+    const add = { f: 'add', key: 'j0', value } as const;
+    producer.replay?.(add, { process: 0, node: 'n1', time: 0, random });
+    producer.observe?.({ ...add, process: 0, type: 'ok', value: undefined });
+    expect(value.map(({ id }) => id).filter((id) => producer.answer?.(id, random)?.fails)).toEqual(expected);
+  },
+);

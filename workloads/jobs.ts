@@ -194,6 +194,8 @@ const SHORT_ATTEMPT_MS = 20;
  * random candidate.
  */
 const RECENT = 10;
+/** If jobs may fail and their order is strict, this many are made to fail while another job of their group waits. */
+const FORCED_FAILURES = 2;
 
 const numberOf = ({ id }: RecordedJob): number => Number(id.slice(1));
 
@@ -251,6 +253,7 @@ class Producer implements OperationGenerator<JobsOps> {
   #addedToFirstGroup = 0;
   /** Whether jobs are to be canceled, and no cancel has taken effect yet. */
   #needsCancel: boolean;
+  #forcedFailures = 0;
   #nextNumber = 0;
 
   constructor(options: JobsOptions) {
@@ -345,7 +348,10 @@ class Producer implements OperationGenerator<JobsOps> {
     if (job === undefined) return undefined;
     const { fail, work, order, repeats } = this.#options;
     const mayFail = job.attempts++ === 0 && !job.isProbe && (job.group === undefined || order === 'strict');
-    const fails = mayFail && random.fraction() < fail;
+    // Only the failure of a job that holds up others tests a strict order, so a short run must not leave that to chance.
+    const mustFail = mayFail && fail > 0 && this.#forcedFailures < FORCED_FAILURES && this.#holdsUpGroup(job);
+    if (mustFail) this.#forcedFailures++;
+    const fails = mayFail && (random.fraction() < fail || mustFail);
     job.isFailing = fails;
     const isLong = job.group === undefined && random.fraction() < LONG_ATTEMPTS;
     const longestMs = isLong ? work : Math.min(work, SHORT_ATTEMPT_MS);
@@ -374,6 +380,14 @@ class Producer implements OperationGenerator<JobsOps> {
         this.repeated[job.isProbe ? 'probe' : 'job'] = true;
       if (value === 'done') this.#onDone(job);
     }
+  }
+
+  /** Returns whether a job of the same group has been acknowledged, and has not been started. */
+  #holdsUpGroup({ group }: JobState): boolean {
+    return (
+      group !== undefined &&
+      this.unfinished.values().some((other) => other.group === group && other.attempts === 0)
+    );
   }
 
   #onAdded(job: JobState): void {
