@@ -23,8 +23,8 @@ const GROUP = 10;
 
 /**
  * Yields the tests of a swarm in the order in which they should start, each with its index in `tests`. In each group, the
- * light tests go first, because several at once find most bugs sooner than a heavy one. The quiet tests follow, which
- * complete several times as many operations as those whose nodes are often down.
+ * light tests go first, because several at once find most bugs sooner than a heavy one. Next come the quiet tests, which
+ * run only maintenance commands, and so complete more operations than those whose nodes are often down.
  */
 export async function* inStartingOrder<T>(
   tests: readonly T[],
