@@ -30,8 +30,8 @@ export function featuresOf(
     name,
     {
       atLeader,
-      run: (at: Node) =>
-        withTimeout(time, adminTimeoutMs, readiness.signal, (signal) =>
+      run: (at: Node, abandoned = readiness.signal) =>
+        withTimeout(time, adminTimeoutMs, AbortSignal.any([readiness.signal, abandoned]), (signal) =>
           run(at, { settings, time, signal }),
         ).catch((error: unknown) => {
           onAdminError?.(error, { command: name, node: at.name });

@@ -1,5 +1,6 @@
 import type { Fault } from '../../harness/fault.ts';
 import admin from '../admin.ts';
+import adminCrash from '../admin-crash.ts';
 import bitFlips from '../bit-flips.ts';
 import clock from '../clock.ts';
 import corrupt from '../corrupt.ts';
@@ -60,6 +61,7 @@ export const everyFault: readonly Fault[] = [
   slowDisk,
   membership,
   admin,
+  adminCrash,
   failpoint,
   messageCrash,
   ...linkFaults,
@@ -70,7 +72,7 @@ export const everyFault: readonly Fault[] = [
  * failpoint.
  */
 export function variantsOf({ name, variants }: Fault): readonly string[] {
-  return name === 'admin'
+  return name.startsWith('admin')
     ? ['compact', 'transfer-leadership']
     : name === 'failpoint'
       ? ['before-write']

@@ -29,6 +29,7 @@ const OUTAGES = {
   outages: true,
 } as const;
 const TWO_RESTARTS = { ...RESTARTS, time: '12s', nemesisInterval: '2s', onlyFaults: [0, 1] } as const;
+const COMPACTIONS = { ...CALM, nemesis: 'admin-crash', nemesisInterval: '1s', time: '20s' } as const;
 const SWARM = { ...CALM, nemesis: 'swarm', time: '90s', rate: 30 } as const;
 const UNEXPLAINED = /no fault explains/;
 
@@ -326,6 +327,18 @@ export const TROUBLES: readonly Trouble[] = [
     verdict: 'violation',
     says: /disagree about their copies/,
   },
+  {
+    name: 'copy-rewritten-in-place',
+    about: 'A compaction truncates a copy before it rewrites it, and the node is killed in between.',
+    options: COMPACTIONS,
+    verdict: 'violation',
+    says: /disagree about their copies/,
+  },
+  passes(
+    'copy-replaced',
+    COMPACTIONS,
+    'A compaction replaces a copy atomically, and the node is killed meanwhile.',
+  ),
   passes('copy-lags', CALM, 'One copy is still changing when the stored data is checked.'),
   doubts(
     'copy-unreadable',

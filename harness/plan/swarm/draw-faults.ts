@@ -97,7 +97,9 @@ function withMaintenance(drawn: readonly Fault[], supported: readonly Fault[]): 
 export const hasTransactions = (workload: Pick<AnyWorkload, 'models'> | undefined): boolean =>
   workload?.models?.refutes.includes('serializable') === true;
 
-export const isMaintenance = ({ needsFeatures = [] }: Fault): boolean => needsFeatures.includes('admin');
+/** Returns whether a fault does nothing but run maintenance commands. */
+export const isMaintenance = ({ needs, needsFeatures = [] }: Fault): boolean =>
+  needsFeatures.includes('admin') && needs.length === 0;
 
 /** Returns whether a test may run maintenance commands and no other faults, so that many transactions race with them. */
 export const prefersQuiet = ({

@@ -18,6 +18,8 @@ const RENEWED_MS = 2000;
 
 /** Reading this key returns a node's checksum. */
 export const CHECKSUM = 'checksum';
+/** Reading this key makes a node rewrite its copy of the data. */
+export const COMPACT = 'compact';
 
 const NAMES = {
   register: ['read', 'write', 'cas'],
@@ -114,8 +116,19 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       checks++;
       if (trouble === 'copy-unreadable' || (trouble === 'copy-busy' && checks < 4))
         throw new Error('the copy is being rebuilt');
+      if (disk.get('copy') === 'truncated') return -Number(id.slice(1));
       if (id !== 'n3') return 0;
       return trouble === 'copy-lags' ? Math.max(0, 4 - checks) : Number(trouble === 'copy-differs');
+    };
+
+    const compact = async (): Promise<null> => {
+      if (disk.get('copy') === 'truncated') return null;
+      disk.set(trouble === 'copy-rewritten-in-place' ? 'copy' : 'new copy', 'truncated');
+      await disk.sync();
+      await clock.sleep(500);
+      disk.set('copy', 'complete');
+      await disk.sync();
+      return null;
     };
 
     const requestsIn: number[] = [];
@@ -131,6 +144,7 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
     const serve = async (request: Request): Promise<unknown> => {
       const { f } = request;
       if (request.key === CHECKSUM) return checksum();
+      if (request.key === COMPACT) return await compact();
       if (Array.isArray(request.input) && f === 'write')
         return trouble === 'batch-forgotten'
           ? undefined

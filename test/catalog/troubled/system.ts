@@ -1,5 +1,13 @@
 /** The troubled store as a system for `labrys test`. docs/reference/catalog.md explains the option `trouble`. */
-import { defineSystem, NotApplied, Violation, type Call, type ClientBinding } from 'labrys';
+import {
+  defineSystem,
+  NotApplied,
+  Violation,
+  type Call,
+  type ClientBinding,
+  type Node,
+  type SystemContext,
+} from 'labrys';
 import { kitClient, kitSystem } from 'labrys/kit/system';
 import jobs from 'labrys/workloads/jobs';
 import listAppend from 'labrys/workloads/list-append';
@@ -7,7 +15,7 @@ import queue from 'labrys/workloads/queue';
 import register from 'labrys/workloads/register';
 import { requireAgreement } from '../../../docker/products/agreement.ts';
 import { withWorkers } from '../../../workloads/testing/job-workers.ts';
-import protocol, { CHECKSUM } from './node.ts';
+import protocol, { CHECKSUM, COMPACT } from './node.ts';
 
 /** Extends a client so that it treats a failed assertion in the store as a violation. */
 const strict = (binding: ClientBinding, names: readonly string[]): ClientBinding => ({
@@ -64,22 +72,25 @@ const store = kitSystem({
   ],
 });
 
+async function readAt(node: Node, key: string, context: SystemContext): Promise<string> {
+  const client = await kitClient(register).open({ ...context, node, nodes: [node], process: 0 });
+  const call = { key, signal: context.signal, session: { id: 0 }, answeredBy() {} } as unknown as Call;
+  return String(await client['read']?.(call));
+}
+
 export default defineSystem({
   ...store,
   forms: ({ trouble }) => (trouble?.startsWith('batch') ? ['batch'] : []),
+  admin: {
+    compact: {
+      about: 'rewrite a node’s copy of the data',
+      run: (at, context) => readAt(at, COMPACT, context).then(() => `${at.name} has rewritten its copy`),
+    },
+  },
   async verify(nodes, context) {
     if (!context.settings.options['trouble']?.startsWith('copy-')) return undefined;
-    const clients = await Promise.all(
-      nodes.map(async (node) => await kitClient(register).open({ ...context, node, nodes, process: 0 })),
-    );
-    const call = {
-      key: CHECKSUM,
-      signal: context.signal,
-      session: { id: 0 },
-      answeredBy() {},
-    } as unknown as Call;
     await requireAgreement('their copies', nodes, context, () =>
-      Promise.all(clients.map(async (client) => `the checksum ${String(await client['read']?.(call))}`)),
+      Promise.all(nodes.map(async (node) => `the checksum ${await readAt(node, CHECKSUM, context)}`)),
     );
     return 'all copies';
   },
