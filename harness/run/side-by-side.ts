@@ -1,9 +1,10 @@
 /** Decides when the machine has room for another test on real nodes. */
-import { cpus, getPriority } from 'node:os';
+import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OVERLOADED } from '../judge/overload.ts';
 import { LIGHT_RATE } from '../plan/swarm/swarm-kind.ts';
 import type { Plan } from '../record/plan.ts';
+import { idleShareMeter } from '../support/time-real.ts';
 
 /**
  * The number of CPU cores that a test with a heavy load may need. On a machine with fewer than twice as many, it runs
@@ -114,16 +115,12 @@ export class ExpectedUse {
   }
 }
 
-/**
- * Resolves with the number of the machine's cores that were busy during the next second. Programs with a low priority do
- * not count, because they give way to the tests. If this process has a low priority itself, they do count.
- */
+/** Resolves with the number of the machine's cores that were busy during the next second. */
 export async function measureBusyProcessors(): Promise<number> {
-  const idleMs = (): number =>
-    cpus().reduce((sum, { times }) => sum + times.idle + (getPriority() > 0 ? 0 : times.nice), 0);
-  const [before, began] = [idleMs(), performance.now()];
+  const idleShare = idleShareMeter();
+  idleShare();
   await sleep(SAMPLE_MS);
-  return Math.max(0, cpus().length - (idleMs() - before) / (performance.now() - began));
+  return cpus().length * Math.max(0, 1 - idleShare());
 }
 
 /** Returns whether this machine can measure what the nodes of a test use, because they run on it. */

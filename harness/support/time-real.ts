@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import { availableParallelism, cpus, loadavg } from 'node:os';
+import { availableParallelism, cpus, getPriority, loadavg } from 'node:os';
 import type { Time } from '../time.ts';
 
 /** Returns a `Time` that is based on this machine's monotonic clock, so setting the system clock does not affect it. */
@@ -44,15 +44,22 @@ const IDLE_ENOUGH = 0.25;
 export const slowdownFromLoad = (load: number, processors: number, idleShare: number): number =>
   Math.max(1, Math.min(load / processors, IDLE_ENOUGH / Math.max(0, idleShare)));
 
-/** Returns a function that tells which share of the time the machine's cores have recently been idle, or 0 if unknown. */
-function idleShareMeter(): () => number {
+/**
+ * Returns a function that tells which share of the time the machine's cores have recently been idle, or 0 if unknown. The
+ * time of programs with a low priority counts as idle, because they give way, unless this process has a low priority too.
+ */
+export function idleShareMeter(): () => number {
   let before: { readonly at: number; readonly idleMs: number } | undefined;
   let share = 0;
   return () => {
     const at = performance.now();
     if (before && at < before.at + METER_MS) return share;
     const cores = cpus();
-    const idleMs = cores.reduce((sum, { times }) => sum + times.idle / cores.length, 0);
+    const isNice = getPriority() > 0;
+    const idleMs = cores.reduce(
+      (sum, { times }) => sum + (times.idle + (isNice ? 0 : times.nice)) / cores.length,
+      0,
+    );
     if (before) share = (idleMs - before.idleMs) / (at - before.at);
     before = { at, idleMs };
     return share;
