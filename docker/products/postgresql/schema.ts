@@ -139,7 +139,12 @@ export async function createSchema(
     for (const statement of statements) await query(statement);
   };
   const isSubscribed = table !== undefined && (options['subscription'] ?? 'off') !== 'off';
-  if (isSubscribed) await query(`CREATE DATABASE ${SUBSCRIBER} TEMPLATE postgres`);
+  // The database exists already if the nodes have started from their initial data.
+  if (
+    isSubscribed &&
+    (await query('SELECT 1 FROM pg_database WHERE datname = $1', [SUBSCRIBER])).length === 0
+  )
+    await query(`CREATE DATABASE ${SUBSCRIBER} TEMPLATE postgres`);
   await runAll([
     ...tablesOf(table, settings),
     ...ballastStatements(

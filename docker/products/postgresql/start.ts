@@ -3,6 +3,7 @@ import { condaVersions } from '../conda-versions.ts';
 import { debianVersions } from '../debian-image.ts';
 import { runAs } from '../run-as.ts';
 import { CREATE_SCRATCH } from '../scratch-directory.ts';
+import { SUBSCRIBER } from './schema.ts';
 import { variedSettings } from './variations.ts';
 
 export const versions = condaVersions(
@@ -20,9 +21,16 @@ export function commandsOf(
   settings: Settings,
 ): Pick<Recipe, 'command' | 'initialData'> {
   const user = versions.usesConda(settings) ? 'nobody' : 'postgres';
+  const subscriber =
+    (settings.options['subscription'] ?? 'off') === 'off' ? '' : `'CREATE DATABASE ${SUBSCRIBER}'`;
   return {
     command: runAs(user, self, settings, START_SCRIPT, self === primary ? '' : primary.address('sql')),
-    initialData: runAs(user, { data: '.' }, settings, `set -e${FIND_PROGRAMS}${initialize('initial')}`),
+    initialData: runAs(
+      user,
+      { data: '.' },
+      settings,
+      `set -e${FIND_PROGRAMS}${initialize('initial', subscriber)}`,
+    ),
   };
 }
 
@@ -37,10 +45,12 @@ PATH=$(dirname "$(readlink -f "$(command -v initdb || ls -v /usr/lib/postgresql/
 /**
  * Returns a Bash snippet that creates a database in a directory. It drops the two template databases, which hold two
  * thirds of the files that a standby must copy and that a server must sync after every crash.
+ *
+ * @param first statements that run before that, as words for the shell
  */
-const initialize = (folder: string): string => `
+const initialize = (folder: string, first = ''): string => `
 initdb --no-sync --auth=trust --wal-segsize=1 --username=postgres --encoding=UTF8 --locale=C ${folder}
-printf '%s\\n' 'UPDATE pg_database SET datistemplate = false' 'DROP DATABASE template'{0,1} |
+printf '%s\\n' ${first} 'UPDATE pg_database SET datistemplate = false' 'DROP DATABASE template'{0,1} |
   postgres --single -F -D ${folder} -c exit_on_error=on postgres`;
 
 /**
