@@ -51,6 +51,8 @@ const SMALL_THRESHOLDS = {
   'set-max-intset-entries': '8',
   'hash-max-ziplist-entries': '2',
   'list-max-ziplist-size': '4',
+  'zset-max-ziplist-entries': '4',
+  'stream-node-max-entries': '3',
   'list-compress-depth': '1',
 };
 

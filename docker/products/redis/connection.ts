@@ -24,6 +24,8 @@ export interface RedisConnection {
   send(command: Command, signal: AbortSignal): Promise<Reply>;
   /** Executes the commands atomically, with MULTI and EXEC. */
   transaction(commands: readonly Command[], signal: AbortSignal): Promise<readonly Reply[]>;
+  /** Sends the commands together, and ignores the replies, including errors. It rejects if the connection is lost. */
+  attempt(commands: readonly Command[], signal: AbortSignal): Promise<void>;
   close(): void;
 }
 
@@ -75,6 +77,11 @@ export async function connectTo(
         const multi = client.multi();
         for (const command of commands) multi.addCommand([...command]);
         return (await multi.exec()) as unknown as Reply[];
+      }),
+    attempt: (commands, limit) =>
+      untilAborted(limit, async () => {
+        await Promise.allSettled(commands.map((command) => client.sendCommand([...command])));
+        if (!client.isReady) throw new Error(`the connection to ${address} was lost`);
       }),
     close,
   };

@@ -7,6 +7,7 @@ import { replicationOptions, sentinelConfig, serverConfig } from './config.ts';
 import { sendOnce, serverVersion, type Reply } from './connection.ts';
 import { findPrimaries } from './find-primaries.ts';
 import { forms } from './forms.ts';
+import { randomCommandsOption } from './random-commands.ts';
 import { GET_PRIMARY, SERVICE, sentinelStore } from './sentinel-store.ts';
 import { offsetsClient } from './sessions.ts';
 import { admin, ballast, untilReplicated, verify } from './stored-data.ts';
@@ -37,6 +38,7 @@ export const sentinelSystem = (
         choices: ['primary', 'own'],
       },
       ballast: keyBallastOption,
+      'random-commands': randomCommandsOption,
       tokens: tokensOption,
       version: versions.option,
     },

@@ -4,6 +4,7 @@ import { namesOf, requireAgreement } from '../agreement.ts';
 import { eventually } from '../http-api.ts';
 import { absentKeysOf, KeyBallast } from '../key-ballast.ts';
 import { type Command, connectTo, type Reply, sendOnce } from './connection.ts';
+import { amidRandomCommands, checkRandomCommands } from './random-commands.ts';
 
 type Pair = readonly [key: string, value: string];
 
@@ -113,19 +114,21 @@ const inBackground = (
   busy: readonly string[],
   status: string,
 ): AdminOperation =>
-  ballast.around({
-    about,
-    atLeader: true,
-    async run(at, context) {
-      await sendOnce(at, 'redis', [command], context);
-      for (; ; await context.time.sleep(20, context.signal)) {
-        const info = await infoOf(at, context);
-        if (busy.some((field) => info[field] !== '0')) continue;
-        if (info[status] !== 'ok') throw new Error(`${status} is ${info[status]}`);
-        return `${command} has ended at ${at.name}, and ${status} is ok`;
-      }
-    },
-  });
+  ballast.around(
+    amidRandomCommands({
+      about,
+      atLeader: true,
+      async run(at, context) {
+        await sendOnce(at, 'redis', [command], context);
+        for (; ; await context.time.sleep(20, context.signal)) {
+          const info = await infoOf(at, context);
+          if (busy.some((field) => info[field] !== '0')) continue;
+          if (info[status] !== 'ok') throw new Error(`${status} is ${info[status]}`);
+          return `${command} has ended at ${at.name}, and ${status} is ok`;
+        }
+      },
+    }),
+  );
 
 export const admin: Readonly<Record<string, AdminOperation>> = {
   'rewrite-log': inBackground(
@@ -186,5 +189,6 @@ export async function verify(nodes: readonly Node[], context: SystemContext): Pr
       return await Promise.all(nodes.map((node) => groupsOf(node, context)));
     });
   for (const node of nodes) await ballast.check(node, context);
+  await checkRandomCommands(nodes, context);
   return `all keys on ${namesOf(nodes)}`;
 }

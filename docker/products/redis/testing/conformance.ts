@@ -6,6 +6,7 @@ import uniqueIds from '../../../../workloads/unique-ids.ts';
 import { testForms } from '../../testing/forms.ts';
 import { testStoredData } from '../../testing/stored-data.ts';
 import { sendOnce } from '../connection.ts';
+import { checkRandomCommands } from '../random-commands.ts';
 import { testSessionTokens } from '../../testing/sessions.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
@@ -53,6 +54,25 @@ export function sentinelConformance(
       ],
     ],
   );
+
+  test('random commands leave equal copies, unless a replica has another time of expiry', async () => {
+    const { node: primary } = await redis.leader();
+    const replica = redis.nodes.find(({ name }) => name !== primary) as Node;
+    const { settings, time, signal } = redis.context();
+    const options = { 'random-commands': 'other-types' };
+    const check = () =>
+      checkRandomCommands(redis.nodes, { time, signal, settings: { ...settings, options } });
+    const inScratch = (node: Node, ...command: string[]) =>
+      send(node, 'EVAL', "redis.call('SELECT', 1) return redis.call(unpack(ARGV))", '0', ...command);
+    await inScratch(redis.node(primary), 'SET', 'a', '1', 'EXAT', '5000000000');
+    await check();
+
+    await send(replica, 'CONFIG', 'SET', 'replica-read-only', 'no');
+    await inScratch(replica, 'EXPIREAT', 'a', '5000000001');
+    await send(replica, 'CONFIG', 'SET', 'replica-read-only', 'yes');
+    await expect(check()).rejects.toThrow(/their scratch keys: .*expiry 5000000001000/);
+    await inScratch(redis.node(primary), 'DEL', 'a');
+  });
 
   test('a consumer group delivers in order, and a replica that lacks the group fails the check', async () => {
     const { node: primary } = await redis.leader();
