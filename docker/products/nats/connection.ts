@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { JetStreamClient, JetStreamManager } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
-import { type Call, NotApplied, type Settings } from 'labrys';
+import { type Call, type Node, NotApplied, type Settings } from 'labrys';
 
 /**
  * The connection timeout. It is long enough for any live node, because the kernel accepts connections even while the
@@ -83,6 +83,16 @@ export async function connectTo(address: string, timeout = REQUEST_MS): Promise<
     stream: jetstream(nats, { timeout }),
     manager: await jetstreamManager(nats, { timeout, checkAPI: false }),
   };
+}
+
+/** Runs `act` with a connection of its own, on which requests time out after 3 s. */
+export async function withClient<T>(node: Node, act: (client: NatsClient) => Promise<T>): Promise<T> {
+  const client = await connectTo(node.address('client'), 3000);
+  try {
+    return await act(client);
+  } finally {
+    await client.nats.close();
+  }
 }
 
 /** Connects one client process to the JetStream stream, through a single server. */

@@ -19,10 +19,10 @@ interface JetStreamState {
 }
 
 /** Returns a node's view of the JetStream cluster and of the stream, and the state of its replica if it has one. */
-export async function jetStreamOf(node: Node, context: SystemContext) {
+export async function jetStreamOf(node: Node, context: SystemContext, stream = STREAM) {
   const state = await ask<JetStreamState>(node, 'jsz?accounts=true&streams=true', context);
   const streams = state.account_details?.flatMap(({ stream_detail = [] }) => stream_detail);
-  const found = streams?.find(({ name }) => name === STREAM);
+  const found = streams?.find(({ name }) => name === stream);
   return { ...state, stream: found?.cluster, replica: found?.state };
 }
 

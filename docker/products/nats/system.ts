@@ -5,6 +5,7 @@ import { clients } from './clients.ts';
 import { connectTo, forms, STREAM } from './connection.ts';
 import { ask, jetStreamOf, REQUEST_TIMEOUT_MS } from './monitoring.ts';
 import { PEERS_FILE, peersOf } from './peers.ts';
+import { createScratchStreams, randomCommandsOption } from './random-commands.ts';
 import { startCommand } from './start.ts';
 import { admin, verify } from './stored-data.ts';
 import { requireSyncInterval } from './sync-interval.ts';
@@ -67,6 +68,7 @@ export default defineSystem({
       choices: ['none', 's2'],
       variations: since210('none', 'none', 's2'),
     },
+    'random-commands': randomCommandsOption,
     version: versions.option,
   },
   packages: () => ['@nats-io/transport-node@3', '@nats-io/jetstream@3'],
@@ -116,15 +118,16 @@ export default defineSystem({
    * Creating the stream is retried, because at first the leader either does not respond or does not yet know how much
    * space the other servers have.
    */
-  setup: (nodes, context, workload) =>
-    eventually(context, 'the stream exists', async () => {
+  async setup(nodes, context, workload) {
+    const replicas = Math.min(nodes.length, MAX_REPLICAS);
+    await eventually(context, 'the stream exists', async () => {
       const { nats, manager } = await connectTo((nodes[0] as Node).address('client'), REQUEST_TIMEOUT_MS);
       const history = Number(context.settings.options['history'] ?? 0);
       try {
         await manager.streams.add({
           name: STREAM,
           subjects: ['register.*', 'set.*', 'log.*', 'queue.*', 'watch.*', 'ids', 'ballast.>'],
-          num_replicas: Math.min(nodes.length, MAX_REPLICAS),
+          num_replicas: replicas,
           ...(context.settings.options['compression'] === 's2' && { compression: 's2' }),
           allow_direct: true,
           allow_rollup_hdrs: true,
@@ -133,7 +136,9 @@ export default defineSystem({
       } finally {
         await nats.close();
       }
-    }),
+    });
+    await createScratchStreams(nodes, replicas, context);
+  },
   /** Returns the nodes that consider themselves the leader of the stream. */
   async leaders(nodes, context) {
     const seen = await Promise.all(

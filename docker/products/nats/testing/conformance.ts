@@ -8,7 +8,8 @@ import queue from '../../../../workloads/queue.ts';
 import register from '../../../../workloads/register.ts';
 import uniqueIds from '../../../../workloads/unique-ids.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
-import { connectTo, Stream } from '../connection.ts';
+import { connectTo, Stream, withClient } from '../connection.ts';
+import { checkScratchStreams, createScratchStreams } from '../random-commands.ts';
 import { testForms } from '../../testing/forms.ts';
 import { testStoredData } from '../../testing/stored-data.ts';
 import { testWatches } from '../../testing/watches.ts';
@@ -36,6 +37,34 @@ export function natsConformance(runtime: Runtime): void {
         },
       ],
     ],
+  );
+
+  test(
+    'scratch streams agree with their model, until one gets a stray message',
+    { timeout: 120_000 },
+    async () => {
+      const { settings, time, signal } = nats.context();
+      const context = {
+        time,
+        signal,
+        settings: { ...settings, options: { 'random-commands': 'workqueue' } },
+      };
+      await createScratchStreams(nats.nodes, 3, context);
+      // The streams receive no random commands here, because those would find bugs in this old version.
+      const check = () =>
+        until(() =>
+          checkScratchStreams(nats.nodes, context, 0).then(
+            () => 'intact',
+            (error: Error) => error.name === 'Violation' && error.message,
+          ),
+        );
+      expect(await check()).toBe('intact');
+      await withClient(nats.node('n1'), async ({ manager, stream }) => {
+        const name = (await manager.streams.names().next()).find((one) => one.startsWith('scratch'));
+        await stream.publish(`${name}.a.x`, 'stray');
+      });
+      expect(await check()).toMatch(/reading by number gives the messages \[1\]/);
+    },
   );
 
   test('each data type works through several nodes', async () => {
