@@ -1,6 +1,7 @@
 /** The maintenance commands that an administrator would run on a live MySQL or MariaDB database. */
 import { type AdminOperation, deadline, type Random, seeded, Violation } from 'labrys';
 import { ignoreUnlessViolation } from './ballast.ts';
+import { exerciseSamples } from './mysql-samples.ts';
 import { checkTable, indexedColumnsOf } from './mysql-schema.ts';
 import { connectTo, type MysqlProduct } from './mysql-session.ts';
 import { amidBulkChanges } from './sql-ballast.ts';
@@ -11,6 +12,9 @@ type Ask = (sql: string) => Promise<readonly Row[]>;
 
 /** The time after the start of a command at which the check of its result is abandoned, in ms. */
 const CHECKED_MS = 15_000;
+
+/** How long sample tables are changed after each command, in ms. They must then survive the faults that follow. */
+const SAMPLES_MS = 1000;
 
 interface TableCommand {
   readonly about: string;
@@ -108,6 +112,9 @@ function onTables(product: MysqlProduct, { about, change }: TableCommand): Admin
         // The next command might repair any damage, so look for it now.
         await checkTable(session, table, checked.signal).catch(ignoreUnlessViolation);
       }
+      await exerciseSamples(other, session, SAMPLES_MS, { ...context, signal: checked.signal }).catch(
+        ignoreUnlessViolation,
+      );
       return effects.join('; ');
     },
   };

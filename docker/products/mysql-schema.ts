@@ -3,9 +3,13 @@ import { type Node, type Settings, type SystemContext, type SystemOption, Violat
 import { namesOf, requireAgreement } from './agreement.ts';
 import { ballastOption } from './ballast.ts';
 import { GENERATED_COLUMNS } from './mysql-forms.ts';
+import { checkSamples, CREATE_PREDICTIONS, exerciseSamples } from './mysql-samples.ts';
 import { ballastStatements, checkBallast } from './sql-ballast.ts';
 import type { Query, Session } from './sql-session.ts';
 import { columnsOf, pausesOption, tableOf, type WorkloadTable } from './sql-variations.ts';
+
+/** How long the final check changes sample tables, in ms. */
+const SAMPLES_MS = 2000;
 
 /** The options that a swarm varies. None of them should affect any guarantee. */
 export const schemaOptions: Readonly<Record<string, SystemOption>> = {
@@ -81,6 +85,7 @@ export function variedSchema(workload: string, settings: Settings): readonly str
         : [],
     ),
     ...ballast,
+    CREATE_PREDICTIONS,
     ...(options['covering'] === 'on'
       ? [`CREATE UNIQUE INDEX covering ON ${name} (${indexedColumnsOf(table)})`]
       : []),
@@ -140,7 +145,8 @@ export async function checkTable(session: Session, table: WorkloadTable, signal:
 }
 
 /**
- * Returns a {@link System.verify} that checks the workload's table on every server, and compares the servers.
+ * Returns a {@link System.verify} that checks the workload's table and the sample tables on every server, and compares
+ * the servers.
  *
  * @param open opens a session at repeatable read, whose reads wait until the server has caught up
  */
@@ -151,15 +157,24 @@ export const verifierOf =
     if (table === undefined) return undefined;
     const { signal } = context;
     using opened = new DisposableStack();
+    const sessionWith = async (node: Node) => opened.adopt(await open(node, context), (one) => one.close());
+    for (const node of nodes) {
+      const session = await sessionWith(node);
+      if ((await session.query('SELECT 1 FROM DUAL WHERE @@read_only', [], signal)).length > 0) continue;
+      await exerciseSamples(session, await sessionWith(node), SAMPLES_MS, context);
+      break;
+    }
     const queries: Query[] = [];
     for (const node of nodes) {
-      const session = opened.adopt(await open(node, context), (one) => one.close());
+      const session = await sessionWith(node);
       const query: Query = (sql) => session.query(sql, [], signal);
       queries.push(query);
       await checkTable(session, table, signal);
-      const messages = (await query(`CHECK TABLE ${table.name}`)).map((row) => String(row['Msg_text']));
-      if (messages.some((message) => /corrupt|entries, should be/i.test(message)))
-        throw new Violation(`CHECK TABLE ${table.name} at ${node.name} reported: ${messages.join('; ')}`);
+      for (const name of [table.name, ...(await checkSamples(session, node.name, signal))]) {
+        const messages = (await query(`CHECK TABLE ${name}`)).map((row) => String(row['Msg_text']));
+        if (messages.some((message) => /corrupt|entries, should be/i.test(message)))
+          throw new Violation(`CHECK TABLE ${name} at ${node.name} reported: ${messages.join('; ')}`);
+      }
     }
     await requireAgreement(table.name, nodes, context, () =>
       Promise.all(queries.map((query) => digestOf(query, table))),

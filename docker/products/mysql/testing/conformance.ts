@@ -4,6 +4,9 @@ import counter from '../../../../workloads/counter.ts';
 import { testForms } from '../../testing/forms.ts';
 import { call, expectRegister, expectSet } from '../../testing/single-key.ts';
 import { testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
+import { checkSamples, exerciseSamples } from '../../mysql-samples.ts';
+import { connectTo } from '../../mysql-session.ts';
+import { ADMIN } from '../clients.ts';
 import system from '../system.ts';
 
 /** Defines the tests for MySQL on the given runtime. */
@@ -15,9 +18,32 @@ export function mysqlConformance(runtime: Runtime): void {
 
   testForms(product);
 
-  test('all servers have the same intact data', async () => {
+  test('all servers have the same intact data', { timeout: 120_000 }, async () => {
     expect(await system.verify?.(product.nodes, product.context(), 'bank')).toBe('accounts on n1, n2, n3');
   });
+
+  test(
+    'sample tables reveal a snapshot that changes, and a row that is not in their model',
+    { timeout: 120_000 },
+    async () => {
+      const context = product.context();
+      const { signal } = context;
+      using sessions = new DisposableStack();
+      const admin = { ...ADMIN, account: { ...ADMIN.account, database: 'test' } };
+      const open = async () =>
+        sessions.adopt(
+          await connectTo(admin, product.node('n1'), { options: { isolation: 'read-committed' } }, signal),
+          (one) => one.close(),
+        );
+      const [writer, reader] = [await open(), await open()];
+      await expect(exerciseSamples(writer, reader, 60_000, context)).rejects.toThrow('an old snapshot found');
+      const [name] = await checkSamples(reader, 'n1', signal);
+      await writer.query(`INSERT INTO ${name} (id, amount) VALUES (-1, 0)`, [], signal);
+      await expect(checkSamples(reader, 'n1', signal)).rejects.toThrow(
+        'does not have the values that were committed',
+      );
+    },
+  );
 
   test(
     'registers and sets work through several nodes, and each conflict is known to have no effect',

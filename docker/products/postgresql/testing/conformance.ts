@@ -11,6 +11,7 @@ import { inSession, newSession, testSessionTokens } from '../../testing/sessions
 import { testWorkloads } from '../../testing/workloads.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import { connectTo, type Isolation } from '../connection.ts';
+import { checkRaces } from '../races.ts';
 import system, { ask } from '../system.ts';
 
 /**
@@ -66,6 +67,36 @@ export function postgresqlConformance(
       await run('SET session_replication_role = replica', "DELETE FROM accounts WHERE bank = 'unindexed'");
       await expect(verify()).rejects.toThrow('1 rows disagree with the audit log');
       session.close();
+    },
+  );
+
+  test(
+    'races have the predicted results, unless a trigger discards updates',
+    { timeout: 60_000 },
+    async () => {
+      const context = postgresql.context();
+      using sessions = new DisposableStack();
+      const open = async () =>
+        sessions.adopt(
+          await connectTo(postgresql.node('n1').address('sql'), 'read committed', context.signal),
+          (one) => one.close(),
+        );
+      const [one, two] = [await open(), await open()];
+      await checkRaces(one, two, 1, context);
+      await one.query(
+        `CREATE FUNCTION public.discard() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN OLD; END';
+      CREATE FUNCTION public.damage() RETURNS event_trigger LANGUAGE plpgsql AS
+        'BEGIN CREATE TRIGGER discard BEFORE UPDATE ON raced FOR EACH ROW EXECUTE FUNCTION public.discard(); END';
+      CREATE EVENT TRIGGER damage ON ddl_command_end WHEN TAG IN ('CREATE VIEW') EXECUTE FUNCTION public.damage()`,
+        [],
+        context.signal,
+      );
+      // The races are random, so the damage may first show in another way.
+      await vi.waitFor(
+        () => expect(checkRaces(one, two, 1, context)).rejects.toThrow(/the table has .* instead of/),
+        { timeout: 30_000 },
+      );
+      await one.query('DROP EVENT TRIGGER damage', [], context.signal);
     },
   );
 
