@@ -14,6 +14,8 @@ const intervalMs = 200;
  * so it is done less often.
  */
 const stateIntervalMs = 1000;
+/** While a real node reports that it leads, the others are polled only this often, because their roles rarely change. */
+const followerIntervalMs = 1000;
 const timeoutMs = 500;
 /**
  * The timeout for checking whether a node has restarted. If the response takes longer than this, the restart goes
@@ -62,6 +64,8 @@ export class NodeMonitor {
   readonly #pending = new Set<Node>();
   /** The earliest time at which each node may be polled again, in nanoseconds since the run began. */
   readonly #dueAt = new Map<Node, number>();
+  /** The time at which each node was last polled, in nanoseconds since the run began. */
+  readonly #askedAt = new Map<Node, number>();
   /**
    * The leaders that each node reported in its latest response. A node has no entry if the latest request to it failed.
    */
@@ -173,10 +177,14 @@ export class NodeMonitor {
    * they would otherwise use more CPU time than the operations do.
    */
   #pollLeaders(signal: AbortSignal): void {
-    const { cluster, time } = this.#request;
+    const { cluster, time, traits } = this.#request;
     for (const node of cluster.nodes) {
       const askedAt = time.now();
       if (this.#pending.has(node) || askedAt < (this.#dueAt.get(node) ?? 0)) continue;
+      const follows =
+        !traits.hasVirtualTime && this.#leaders.size > 0 && this.#answers.get(node)?.length === 0;
+      if (follows && askedAt < (this.#askedAt.get(node) ?? 0) + followerIntervalMs * 1e6) continue;
+      this.#askedAt.set(node, askedAt);
       this.#pending.add(node);
       void this.leaders(signal, [node])
         .then(

@@ -64,8 +64,8 @@ export async function requestOnce<Answer>(
 }
 
 /**
- * The HTTP client for polling the nodes. It keeps its connections open, because every node is polled five times a
- * second. Idle connections are closed automatically.
+ * The HTTP client for polling the nodes. It keeps its connections open, because a node is polled up to five times
+ * a second. Idle connections are closed automatically.
  */
 const polls = new HttpClient({ connectMs: CONNECT_MS });
 
