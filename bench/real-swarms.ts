@@ -8,7 +8,7 @@
  * after `--limit`. The versions are installed beforehand, and `application` needs Docker.
  */
 import assert from 'node:assert/strict';
-import { globSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { cpus, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -112,8 +112,12 @@ const MEASUREMENTS: Record<string, Measurement> = {
     const perMinute = (count: number): string => `${count} (${((60 * count) / seconds).toFixed(1)} a minute)`;
     return `${seconds.toFixed(0)} s; judged tests: ${perMinute(judged)}; confirmed faults: ${perMinute(faults)}`;
   },
+  // At this rate, the tests run one after the other. A subscription would be a fourth copy of the data.
   async start(checkout, seed) {
-    const test = `postgresql -w register --nodes 3 --option ballast=0 --nemesis swarm --time 60s --seed ${seed}`;
+    const schema = existsSync(join(checkout, 'docker/products/postgresql/schema.ts'))
+      ? '--option subscription=off'
+      : '';
+    const test = `postgresql -w register --nodes 3 --rate 60 --option ballast=0 ${schema} --nemesis swarm --time 46s --seed ${seed}`;
     const { result, lines } = await labrys(checkout, test);
     assert.notEqual(result.verdict, 'could-not-run', result.sentence);
     const [from, to] = [ANNOUNCED, LOAD_BEGINS].map((line) => lines.findLast(({ text }) => line.test(text)));
