@@ -4,6 +4,7 @@ import { ignoreUnlessViolation } from './ballast.ts';
 import { exerciseSamples } from './mysql-samples.ts';
 import { checkTable, indexedColumnsOf } from './mysql-schema.ts';
 import { connectTo, type MysqlProduct } from './mysql-session.ts';
+import { sendsRandomCommands } from './random-commands.ts';
 import { amidBulkChanges } from './sql-ballast.ts';
 import { tablesInUse, type WorkloadTable } from './sql-variations.ts';
 import type { Row } from './sql-session.ts';
@@ -112,9 +113,10 @@ function onTables(product: MysqlProduct, { about, change }: TableCommand): Admin
         // The next command might repair any damage, so look for it now.
         await checkTable(session, table, checked.signal).catch(ignoreUnlessViolation);
       }
-      await exerciseSamples(other, session, SAMPLES_MS, { ...context, signal: checked.signal }).catch(
-        ignoreUnlessViolation,
-      );
+      if (sendsRandomCommands(context.settings))
+        await exerciseSamples(other, session, SAMPLES_MS, { ...context, signal: checked.signal }).catch(
+          ignoreUnlessViolation,
+        );
       return effects.join('; ');
     },
   };

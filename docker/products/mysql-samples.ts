@@ -6,7 +6,8 @@
  * unexpected error. Each transaction also stores the model's checksums, so any server can be checked later.
  */
 import { randomUUID } from 'node:crypto';
-import { type Random, seeded, type SystemContext, Violation } from 'labrys';
+import { type Random, seeded, type SystemContext } from 'labrys';
+import { wrongResult } from './random-commands.ts';
 import { checksumOf } from './agreement.ts';
 import type { Query, Row, Session } from './sql-session.ts';
 
@@ -333,11 +334,9 @@ class SampleTable {
     }
   }
 
-  #violation(problem: string): Violation {
+  #violation(problem: string): Error {
     const message = `in ${this.#name}, ${problem}. The last write was ${this.#lastWrite}. The table was defined by ${this.#definitions.join('; ')}`;
-    return new Violation(
-      message.replaceAll(/(\d)\1{19,}/g, (all, digit: string) => `${digit}×${all.length}`),
-    );
+    return wrongResult(message.replaceAll(/(\d)\1{19,}/g, (all, digit: string) => `${digit}×${all.length}`));
   }
 }
 
@@ -348,8 +347,7 @@ const isDuplicate = (sent: Promise<unknown>): Promise<boolean> =>
   );
 
 /**
- * Creates and changes sample tables for about `ms`, and throws a {@link Violation} if one differs from its model. Does
- * nothing in MariaDB.
+ * Creates and changes sample tables for about `ms`, and throws a `Violation` if one differs from its model.
  *
  * @param reader a session at repeatable read with the same server as `writer`
  */
@@ -361,8 +359,6 @@ export async function exerciseSamples(
 ): Promise<void> {
   const random = seeded(time.now() / 1000);
   const query: Query = (sql) => reader.query(sql, [], signal);
-  // Galera's servers diverged when we tried this. See galera/README.md.
-  if ((await query("SELECT 1 FROM DUAL WHERE version() LIKE '%MariaDB%'")).length > 0) return;
   for (const end = time.now() + ms * 1e6; time.now() < end;) {
     // A group with several primaries rejects cascading foreign keys.
     const table = new SampleTable(random, settings.options['mode'] !== 'multi-primary');
@@ -396,7 +392,7 @@ export const checkSamples = (
       // A column may have been added or dropped since that transaction.
       for (const [column, expected] of Object.entries(JSON.parse(checksums) as object))
         if (column in found && found[column] !== expected)
-          throw new Violation(
+          throw wrongResult(
             `at ${server}, the column ${column} of ${name} does not have the values that were committed`,
           );
     }

@@ -4,6 +4,7 @@ import { namesOf, requireAgreement } from './agreement.ts';
 import { ballastOption } from './ballast.ts';
 import { GENERATED_COLUMNS } from './mysql-forms.ts';
 import { checkSamples, CREATE_PREDICTIONS, exerciseSamples } from './mysql-samples.ts';
+import { sendsRandomCommands } from './random-commands.ts';
 import { ballastStatements, checkBallast } from './sql-ballast.ts';
 import type { Query, Session } from './sql-session.ts';
 import { columnsOf, pausesOption, tableOf, type WorkloadTable } from './sql-variations.ts';
@@ -158,26 +159,33 @@ export const verifierOf =
     const { signal } = context;
     using opened = new DisposableStack();
     const sessionWith = async (node: Node) => opened.adopt(await open(node, context), (one) => one.close());
-    for (const node of nodes) {
-      const session = await sessionWith(node);
-      if ((await session.query('SELECT 1 FROM DUAL WHERE @@read_only', [], signal)).length > 0) continue;
-      await exerciseSamples(session, await sessionWith(node), SAMPLES_MS, context);
-      break;
-    }
-    const queries: Query[] = [];
+    const servers: { node: Node; session: Session; query: Query }[] = [];
     for (const node of nodes) {
       const session = await sessionWith(node);
       const query: Query = (sql) => session.query(sql, [], signal);
-      queries.push(query);
+      servers.push({ node, session, query });
       await checkTable(session, table, signal);
-      for (const name of [table.name, ...(await checkSamples(session, node.name, signal))]) {
-        const messages = (await query(`CHECK TABLE ${name}`)).map((row) => String(row['Msg_text']));
-        if (messages.some((message) => /corrupt|entries, should be/i.test(message)))
-          throw new Violation(`CHECK TABLE ${name} at ${node.name} reported: ${messages.join('; ')}`);
-      }
+      await checkIntegrity(query, table.name, node);
     }
     await requireAgreement(table.name, nodes, context, () =>
-      Promise.all(queries.map((query) => digestOf(query, table))),
+      Promise.all(servers.map(({ query }) => digestOf(query, table))),
     );
+    if (sendsRandomCommands(context.settings)) {
+      const flags = await Promise.all(
+        servers.map(({ query }) => query('SELECT 1 FROM DUAL WHERE @@read_only')),
+      );
+      const primary = servers.find((_, i) => flags[i]?.length === 0);
+      if (primary === undefined) throw new Error('no server accepts writes');
+      await exerciseSamples(primary.session, await sessionWith(primary.node), SAMPLES_MS, context);
+      for (const { node, query } of servers)
+        for (const name of await checkSamples(await sessionWith(node), node.name, signal))
+          await checkIntegrity(query, name, node);
+    }
     return `${table.name} on ${namesOf(nodes)}`;
   };
+
+async function checkIntegrity(query: Query, table: string, node: Node): Promise<void> {
+  const messages = (await query(`CHECK TABLE ${table}`)).map((row) => String(row['Msg_text']));
+  if (messages.some((message) => /corrupt|entries, should be/i.test(message)))
+    throw new Violation(`CHECK TABLE ${table} at ${node.name} reported: ${messages.join('; ')}`);
+}

@@ -1,5 +1,6 @@
 /** Records what a system's own checks say about its stored data. See {@link System.verify}. */
-import { isViolation } from '../support/inspect-error.ts';
+import type { Violation } from '../errors.ts';
+import { withCauses } from '../support/inspect-error.ts';
 import { extendedWhileBusy } from './ready.ts';
 import type { DriveRequest } from './request.ts';
 import { messageOf, withTimeout } from './timeout.ts';
@@ -29,12 +30,13 @@ export function recordWrongData(
   error: unknown,
   during?: { readonly command: string; readonly node: string },
 ): boolean {
-  if (!isViolation(error) || damagesFiles(request)) return false;
+  const violation = withCauses(error).find(({ name }) => name === 'Violation') as Violation | undefined;
+  if (violation === undefined || damagesFiles(request)) return false;
   const when = during ? `during ${during.command} at ${during.node}` : 'after the final reads';
   request.recorder.annotate('violation', `${when}, the stored data was wrong: ${messageOf(error)}`, {
     details: {
       check: STORED_DATA,
-      kind: during ? `wrong data during ${during.command}` : 'wrong stored data',
+      kind: violation.kind ?? (during ? `wrong data during ${during.command}` : 'wrong stored data'),
     },
   });
   return true;

@@ -86,3 +86,8 @@ test('wrong stored data is a violation, and a check without a result prevents a 
   );
   expect((await resultOf({ options: { flaw: 'check' } })).verdict).toBe('undecided');
 });
+
+test('a check of the stored data can name its own kind of violation', async () => {
+  const { checks } = await resultOf({ options: { flaw: 'copy' } });
+  expect(checks.flatMap(({ anomalies }) => anomalies.map(({ kind }) => kind))).toEqual(['copies differ']);
+});

@@ -1,4 +1,5 @@
 import { defineSystem, type Node, type SystemContext } from 'labrys';
+import { randomStatementsOption } from '../random-commands.ts';
 import { eventually, leadersAmong } from '../http-api.ts';
 import { adminOf } from '../mysql-admin.ts';
 import { mysqlForms } from '../mysql-forms.ts';
@@ -58,6 +59,10 @@ export default defineSystem({
               ...(mode === 'multi-primary' ? [] : ['serializable']),
             ],
     },
+    'random-commands': randomStatementsOption(
+      'samples',
+      'random statements change small tables with random definitions, which are compared with a model',
+    ),
     version: versions.option,
     ...schemaOptions,
     thresholds: {

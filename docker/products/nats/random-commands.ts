@@ -1,6 +1,7 @@
 /** Removes messages from scratch streams in many ways, and requires every way of reading them to agree with a model. */
 import type { ConsumerConfig, StoredMsg } from '@nats-io/jetstream';
-import { type Node, type Random, seeded, type SystemContext, type SystemOption, Violation } from 'labrys';
+import { type Node, type Random, seeded, type SystemContext, type SystemOption } from 'labrys';
+import { wrongResult } from '../random-commands.ts';
 import { checksumOf } from '../agreement.ts';
 import { eventually } from '../http-api.ts';
 import { type NatsClient, withClient } from './connection.ts';
@@ -196,7 +197,7 @@ async function check(
     if (wrong === undefined) return;
     const text = `${wrong[0]} gives ${wrong[1]} instead of ${wrong[2]}`;
     if (repeats > LASTING_SECONDS)
-      throw new Violation(
+      throw wrongResult(
         `in ${stream.name}, ${text}. The last removals were: ${stream.removals.slice(-8).join('; ')}`,
       );
   }

@@ -4,7 +4,8 @@
  * change only by chance, and it concerns only one row.
  */
 import { randomUUID } from 'node:crypto';
-import { type Random, seeded, type SystemContext, Violation } from 'labrys';
+import { type Random, seeded, type SystemContext } from 'labrys';
+import { wrongResult } from '../random-commands.ts';
 import type { Query, Row, Session } from '../sql-session.ts';
 import { majorVersionOf } from './forms.ts';
 
@@ -312,7 +313,7 @@ async function writeSkew({ first, second, random }: Race): Promise<string | unde
 }
 
 /**
- * Runs races for about `ms`, each table in a new schema, and throws a {@link Violation} if one has a wrong result. The
+ * Runs races for about `ms`, each table in a new schema, and throws a `Violation` if one has a wrong result. The
  * sessions are of no further use, because their settings change.
  */
 export async function checkRaces(
@@ -383,7 +384,7 @@ export async function checkRaces(
         random,
       });
       if (problem)
-        throw new Violation(
+        throw wrongResult(
           `in ${schema}.raced ${JSON.stringify(shape)}, ${problem}, after ${sent.join('; ')}`,
         );
     }

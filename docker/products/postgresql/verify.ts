@@ -1,6 +1,7 @@
 /** Checks that every way of reading the workload's table gives the same result, and that its storage is intact. */
 import { type Node, type Random, type Settings, type SystemContext, Violation } from 'labrys';
 import { ignoreUnlessViolation } from '../ballast.ts';
+import { sendsRandomCommands } from '../random-commands.ts';
 import { checkBallast, expectedCountOf } from '../sql-ballast.ts';
 import type { Query, Session } from '../sql-session.ts';
 import { tableOf, type WorkloadTable } from '../sql-variations.ts';
@@ -373,8 +374,7 @@ export async function verify(
     checked.push('the subscriber');
   }
   // This comes late, so that it hides no damage, but before the promotion, which cannot be repeated after an error.
-  // Only some tests of a swarm run races, because they fail so readily in old versions that they would hide other bugs.
-  if (settings.options['isolation'] === 'read-committed')
+  if (sendsRandomCommands(settings))
     await checkRaces(await open(first), await open(first), RACES_MS, context);
   if (successor && settings.options['promotion'] === 'on') {
     await checkPromotion(successor, table, context);

@@ -2,14 +2,8 @@
  * Sends random commands to scratch databases, and requires every copy of the result to be the same: the primary, the
  * replicas, the append-only file and a snapshot. No model of the commands is needed for that.
  */
-import {
-  type AdminOperation,
-  type Node,
-  seeded,
-  type SystemContext,
-  type SystemOption,
-  Violation,
-} from 'labrys';
+import { type AdminOperation, type Node, seeded, type SystemContext, type SystemOption } from 'labrys';
+import { wrongResult } from '../random-commands.ts';
 import { requireAgreement } from '../agreement.ts';
 import { connectTo, type RedisConnection, type Reply } from './connection.ts';
 import { randomSteps, type Step } from './write-commands.ts';
@@ -19,7 +13,9 @@ export const randomCommandsOption: SystemOption = {
     'the types of scratch keys that receive random write commands, after which the replicas and files must agree',
   default: 'none',
   choices: ['none', 'streams', 'other-types'],
-  variations: ['other-types', 'other-types', 'streams'],
+  // Version 6 was not stable under these commands.
+  variations: ({ version = '' }) =>
+    /^[1-6]\b/.test(version) ? [] : ['other-types', 'other-types', 'streams'],
 };
 
 /** The final check has its own databases, so that a late command from the time of the faults cannot disturb it. */
@@ -247,7 +243,7 @@ async function search(primary: Server, replicas: readonly Server[], context: Sys
         if (found !== undefined) [steps, difference] = [fewer, found];
       }
     await clear();
-    throw new Violation(
+    throw wrongResult(
       `after ${steps
         .flat()
         .map((command) => command.join(' '))

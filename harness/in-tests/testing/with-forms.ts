@@ -9,7 +9,9 @@ import inMemory from './in-memory.ts';
  */
 export default {
   ...inMemory,
-  options: { flaw: { about: 'what is wrong', default: 'none', choices: ['none', 'form', 'data', 'check'] } },
+  options: {
+    flaw: { about: 'what is wrong', default: 'none', choices: ['none', 'form', 'data', 'copy', 'check'] },
+  },
   forms: ['twice', 'lazy', 'copied'],
   clients: [
     {
@@ -33,6 +35,7 @@ export default {
   ],
   async verify(_, { settings: { options } }) {
     if (options['flaw'] === 'data') throw new Violation('an index lacks a row');
+    if (options['flaw'] === 'copy') throw new Violation('a copy lacks a row', { kind: 'copies differ' });
     if (options['flaw'] === 'check') throw new Error('the server is busy');
     return 'every index';
   },

@@ -1,0 +1,20 @@
+/**
+ * A workload uses few of a product's features. Several systems therefore also send random commands from the product's manual
+ * to scratch data, and compare the results with a model or among the replicas. The option `random-commands` enables that.
+ */
+import { type Settings, type SystemOption, Violation } from 'labrys';
+
+/** The error for a wrong result. It has a kind of its own, so that it does not hide damage to the workload's data. */
+export const wrongResult = (message: string): Violation =>
+  new Violation(message, { kind: 'wrong result of random commands' });
+
+export const sendsRandomCommands = ({ options }: Settings): boolean =>
+  (options['random-commands'] ?? 'none') !== 'none';
+
+/** Returns the option for a SQL system. A swarm leaves the time of `list-append` to that workload's own transactions. */
+export const randomStatementsOption = (value: string, about: string): SystemOption => ({
+  about: `${value}: ${about}`,
+  default: 'none',
+  choices: ['none', value],
+  variations: (_, workload) => (workload === 'list-append' ? [] : [value]),
+});
