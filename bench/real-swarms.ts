@@ -102,6 +102,7 @@ const overheadOf =
 const MEASUREMENTS: Record<string, Measurement> = {
   // A swarm finds bugs in every version of etcd, unless it avoids snapshots, watches and some forms of operations.
   async throughput(checkout, seed) {
+    const before = machineSeconds();
     const { result, tests, seconds } = await labrys(
       checkout,
       `etcd -w unique-ids --option snapshot-count=100000 --nemesis swarm --seed ${seed}`,
@@ -110,7 +111,8 @@ const MEASUREMENTS: Record<string, Measurement> = {
     const judged = tests.filter(({ verdict }) => verdict === 'pass').length;
     const faults = tests.reduce((sum, { metrics }) => sum + metrics.faultsConfirmed, 0);
     const perMinute = (count: number): string => `${count} (${((60 * count) / seconds).toFixed(1)} a minute)`;
-    return `${seconds.toFixed(0)} s; judged tests: ${perMinute(judged)}; confirmed faults: ${perMinute(faults)}`;
+    const used = machineSeconds() - before;
+    return `${seconds.toFixed(0)} s and ${used.toFixed(0)} s of CPU time; judged tests: ${perMinute(judged)}; confirmed faults: ${perMinute(faults)}`;
   },
   // At this rate, the tests run one after the other. A subscription would be a fourth copy of the data.
   async start(checkout, seed) {

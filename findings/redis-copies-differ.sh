@@ -7,6 +7,9 @@
 # - XREADGROUP counts another delivery when a consumer reads its history, but does not replicate that.
 # - In Redis, XTRIM with MINID ~ and ACKED removes entries that the replica keeps.
 # - An append-only file that is rewritten as commands loses the pending entries whose messages have been deleted.
+# - In Redis, such a file also loses the idempotent producers of an empty stream.
+# - In Redis, XDELEX with DELREF removes the pending entry of a deleted message, but does not replicate that.
+# - In Redis, HSETEX with FXX gives an expiring field a permanent value, which a restart loses if the old lifetime is over.
 set -euo pipefail
 folder=$(mktemp -d)
 servers=
@@ -25,6 +28,7 @@ start() {
   servers="$servers $!"
   sleep 2
 }
+show() { echo "redis, $1 a restart: field '$(ask 26393 hget f x)', $(ask 26393 xinfo stream e | sed -n '/pids-tracked/{n;p}') producers"; }
 stop() { kill $servers && wait && servers=; }
 for name in redis valkey; do
   start 26393
@@ -39,13 +43,22 @@ for name in redis valkey; do
   if [ $name = redis ]; then
     send 'xadd c 1 x y' 'xadd c 2 x y' 'xtrim c minid ~ 2 acked'
     compare 'entries after XTRIM' "redis.call('xlen', 'c')"
+    send 'xadd d 1 x y' 'xgroup create d g 0' 'xreadgroup group g p streams d >' 'xdel d 1' 'xdelex d delref ids 1 1-0'
+    compare 'pending entries after XDELEX' "redis.call('xpending', 'd', 'g')[1]"
+    send 'xadd e idmp p first * x y' 'xtrim e maxlen 0'
   fi
   send 'xdel b 1' bgrewriteaof
   sleep 2
   before=$(ask 26393 xpending b g | sed -n 1p)
+  if [ $name = redis ]; then
+    send 'hset f x old' 'hexpire f 2 fields 1 x' 'hsetex f fxx fields 1 x new'
+    sleep 3
+    show before
+  fi
   stop
   start 26393
   echo "$name, pending entries: $before before a restart, $(ask 26393 xpending b g | sed -n 1p) after it"
+  if [ $name = redis ]; then show after; fi
   stop
 done > output
 cat output
@@ -54,7 +67,10 @@ redis, keys after BITFIELD: 1 on the primary, 0 on the replica
 redis, consumers: 2 on the primary, 1 on the replica
 redis, deliveries: 2 on the primary, 1 on the replica
 redis, entries after XTRIM: 1 on the primary, 2 on the replica
+redis, pending entries after XDELEX: 0 on the primary, 1 on the replica
+redis, before a restart: field 'new', 1 producers
 redis, pending entries: 1 before a restart, 0 after it
+redis, after a restart: field '', 0 producers
 valkey, keys after BITFIELD: 1 on the primary, 0 on the replica
 valkey, consumers: 2 on the primary, 0 on the replica
 valkey, deliveries: 2 on the primary, 1 on the replica

@@ -90,7 +90,7 @@ const TYPES = {
     '(HINCRBY|HINCRBYFLOAT) $key (x|$value) $number',
     '(HEXPIRE $key (0|$seconds)|HPEXPIRE $key $ms|HEXPIREAT $key $date|HPEXPIREAT $key $date123) $if $fields',
     '((HPERSIST|HGETDEL) $key|HGETEX $key ($lifetime|PERSIST)) $fields',
-    'HSETEX $key [FNX|FXX] [$lifetime|$lifetime|KEEPTTL] FIELDS (1|2 x $value) $value $value',
+    'HSETEX $key [FNX] [$lifetime|$lifetime|KEEPTTL] FIELDS (1|2 x $value) $value $value',
   ],
   streams: [
     'XADD $key [NOMKSTREAM] $next-(0|*) $value $value',
@@ -103,7 +103,7 @@ const TYPES = {
     'XREADGROUP GROUP $group $consumer [COUNT $count] [[CLAIM 0]] STREAMS $key >',
     'XACK $key $group $id [$id]',
     'XDEL $key $id [$id]',
-    '(XACKDEL $key $group|XDELEX $key) $references IDS 2 $id $id',
+    '(XACKDEL $key $group $references|XDELEX $key [KEEPREF|ACKED]) IDS 2 $id $id',
     'XCLAIM $key $group claimer 0 $id $id [IDLE 5|TIME 5] [RETRYCOUNT $count] [FORCE] [JUSTID] [[LASTID $id]]',
     'XAUTOCLAIM $key $group claimer 0 (0|$id) [COUNT $count] [JUSTID]',
     'XTRIM $key $trim',
@@ -144,9 +144,9 @@ export function randomSteps(
       : random.pick([...Object.values(others), others.hashes, others.strings]);
   // XSETID must not lower the counters that other steps have raised.
   const avoided = isAlone ? [] : [/XSETID/];
-  // A log that is rewritten as commands is known to lose the pending entries whose messages have been removed.
+  // A log that is rewritten as commands is known to lose the pending entries and the producers whose messages have been removed.
   if (options['aof-format'] === 'commands')
-    avoided.push(isAlone && random.below(2) === 0 ? /XREADGROUP|XCLAIM/ : /XDEL|\$trim/);
+    avoided.push(isAlone && random.below(2) === 0 ? /XREADGROUP|XCLAIM|IDMP/ : /XDEL|XACKDEL|\$trim/);
   const allowed = rest.filter((template) => !avoided.some((pattern) => pattern.test(template)));
   // Each call omits some templates, because a frequent command can erase the traces of another.
   const templates = [create, create, ...allowed.filter(() => random.below(4) > 0), random.pick(ANY_TYPE)];
