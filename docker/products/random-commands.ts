@@ -11,7 +11,10 @@ export const wrongResult = (message: string): Violation =>
 export const sendsRandomCommands = ({ options }: Settings): boolean =>
   (options['random-commands'] ?? 'none') !== 'none';
 
-/** Returns the option for a SQL system. A swarm leaves the time of `list-append` to that workload's own transactions. */
+/**
+ * Returns the option for a SQL system. A swarm enables it unless the user asks for `list-append`. Such a swarm searches for
+ * anomalies of transactions and ends at its first violation, and in old versions the random statements would fail first.
+ */
 export const randomStatementsOption = (value: string, about: string): SystemOption => ({
   about: `${value}: ${about}`,
   default: 'none',

@@ -12,6 +12,7 @@ This page shows whether \`--nemesis swarm\` rediscovers bugs that others have pu
 | [Known when we designed the swarm](#known-bugs) | ${bugs.length} | ${sought.length} |
 | [Not known, in the first blind trial](blind-trials.md#the-first-trial) | 12 | 0 |
 | [Chosen by somebody else, in the second blind trial](blind-trials.md#the-second-trial) | 10 | 0 |
+| [Chosen by somebody else, in the third blind trial](blind-trials.md#the-third-trial) | 10 | 2 |
 
 The first row shows that Labrys can trigger and recognize such bugs. It does not predict how many unknown bugs a swarm finds, because we chose what a swarm varies with those bugs in mind.
 
