@@ -15,9 +15,9 @@ export const sendsRandomCommands = ({ options }: Settings): boolean =>
  * Returns the option for a SQL system. A swarm enables it unless the user asks for `list-append`. Such a swarm searches for
  * anomalies of transactions and ends at its first violation, and in old versions the random statements would fail first.
  */
-export const randomStatementsOption = (value: string, about: string): SystemOption => ({
-  about: `${value}: ${about}`,
+export const randomStatementsOption = (about: string): SystemOption => ({
+  about: `samples: ${about}`,
   default: 'none',
-  choices: ['none', value],
-  variations: (_, workload) => (workload === 'list-append' ? [] : [value]),
+  choices: ['none', 'samples'],
+  variations: (_, workload) => (workload === 'list-append' ? [] : ['samples']),
 });

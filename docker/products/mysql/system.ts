@@ -60,7 +60,6 @@ export default defineSystem({
             ],
     },
     'random-commands': randomStatementsOption(
-      'samples',
       'random statements change small tables with random definitions, which are compared with a model',
     ),
     version: versions.option,

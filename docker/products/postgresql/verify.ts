@@ -10,14 +10,15 @@ import { ballastIn, majorVersionOf } from './forms.ts';
 import { conditionOf, enabledIndexes, type KeyIndex } from './indexes.ts';
 import { checkRaces } from './races.ts';
 import { hashOf, leavesOf, publishLate, SUBSCRIBER } from './schema.ts';
+import { checkSearches } from './searches.ts';
 
 /** How long a standby may take to catch up at the end, in ms. */
 const CATCH_UP_MS = 10_000;
 /** How long a cursor may wait for a command, in ms. The command may itself be waiting for the cursor's lock. */
 const CURSOR_MS = 1000;
 const OPEN_MS = 5_000;
-/** How long the final check runs races, in ms. */
-const RACES_MS = 3000;
+/** How long the final check runs races and searches, in ms. */
+const [RACES_MS, SEARCHES_MS] = [3000, 1500];
 /** How many of the workload's keys, and how many keys of filler rows, are looked up one by one in each index. */
 const SAMPLE = { keys: 100, filler: 20 };
 
@@ -374,8 +375,10 @@ export async function verify(
     checked.push('the subscriber');
   }
   // This comes late, so that it hides no damage, but before the promotion, which cannot be repeated after an error.
-  if (sendsRandomCommands(settings))
+  if (sendsRandomCommands(settings)) {
+    await checkSearches(await open(first), SEARCHES_MS, context);
     await checkRaces(await open(first), await open(first), RACES_MS, context);
+  }
   if (successor && settings.options['promotion'] === 'on') {
     await checkPromotion(successor, table, context);
     checked.push('a promoted standby');

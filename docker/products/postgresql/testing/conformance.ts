@@ -12,6 +12,7 @@ import { testWorkloads } from '../../testing/workloads.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import { connectTo, type Isolation } from '../connection.ts';
 import { checkRaces } from '../races.ts';
+import { checkSearches } from '../searches.ts';
 import system, { ask } from '../system.ts';
 
 /**
@@ -67,6 +68,29 @@ export function postgresqlConformance(
       await run('SET session_replication_role = replica', "DELETE FROM accounts WHERE bank = 'unindexed'");
       await expect(verify()).rejects.toThrow('1 rows disagree with the audit log');
       session.close();
+    },
+  );
+
+  test(
+    'searches agree with sequential scans, unless an index is not maintained',
+    { timeout: 60_000 },
+    async () => {
+      const context = postgresql.context();
+      const session = await connectTo(postgresql.node('n1').address('sql'), 'read committed', context.signal);
+      try {
+        await checkSearches(session, 1, context);
+        await session.query(
+          `CREATE FUNCTION neglect() RETURNS event_trigger LANGUAGE plpgsql AS
+          'BEGIN UPDATE pg_index SET indisready = false FROM pg_event_trigger_ddl_commands() WHERE indexrelid = objid; END';
+        CREATE EVENT TRIGGER neglect ON ddl_command_end WHEN TAG IN ('CREATE INDEX') EXECUTE FUNCTION neglect()`,
+          [],
+          context.signal,
+        );
+        await expect(checkSearches(session, 30_000, context)).rejects.toThrow(/through an index, but/);
+        await session.query('DROP EVENT TRIGGER neglect', [], context.signal);
+      } finally {
+        session.close();
+      }
     },
   );
 
