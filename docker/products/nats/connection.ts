@@ -3,6 +3,11 @@ import type { JetStreamClient, JetStreamManager } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
 import { type Call, type Node, NotApplied, type Settings } from 'labrys';
 
+export type { ConsumerConfig, RetentionPolicy, StoredMsg, StreamConfig } from '@nats-io/jetstream';
+
+/** Returns an empty set of message headers. */
+export const newHeaders = async () => (await import('@nats-io/transport-node')).headers();
+
 /**
  * The connection timeout. It is long enough for any live node, because the kernel accepts connections even while the
  * node's processes are paused.

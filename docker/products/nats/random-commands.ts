@@ -1,10 +1,9 @@
 /** Removes messages from scratch streams in many ways, and requires every way of reading them to agree with a model. */
-import type { ConsumerConfig, StoredMsg } from '@nats-io/jetstream';
 import { type Node, type Random, seeded, type SystemContext, type SystemOption } from 'labrys';
 import { wrongResult } from '../random-commands.ts';
 import { checksumOf } from '../agreement.ts';
 import { eventually } from '../http-api.ts';
-import { type NatsClient, withClient } from './connection.ts';
+import { type NatsClient, withClient, type ConsumerConfig, type StoredMsg } from './connection.ts';
 import { jetStreamOf } from './monitoring.ts';
 import { matches, type Message, ScratchStream } from './scratch-stream.ts';
 

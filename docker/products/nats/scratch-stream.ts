@@ -1,8 +1,13 @@
 /** A small stream that receives random commands, and a model that predicts which of its messages remain. */
 import { randomUUID } from 'node:crypto';
-import type { ConsumerConfig, RetentionPolicy, StreamConfig } from '@nats-io/jetstream';
 import type { Random } from 'labrys';
-import type { NatsClient } from './connection.ts';
+import {
+  newHeaders,
+  type NatsClient,
+  type ConsumerConfig,
+  type RetentionPolicy,
+  type StreamConfig,
+} from './connection.ts';
 
 export interface Message {
   readonly seq: number;
@@ -101,7 +106,7 @@ export class ScratchStream {
     const random = this.#random;
     const subject = this.subjects[random.below(1 + random.below(SUBJECTS.length))] as string;
     const text = `${random.below(1e9)}`.padEnd(random.pick([0, MAX_LENGTH / 2, MAX_LENGTH, MAX_LENGTH]), '.');
-    const headers = (await import('@nats-io/transport-node')).headers();
+    const headers = await newHeaders();
     if (rollup) headers.set('Nats-Rollup', rollup);
     const { seq } = await stream.publish(subject, text, { headers });
     this.messages = [...this.messages, { seq, subject, text }];
