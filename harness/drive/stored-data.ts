@@ -1,6 +1,5 @@
 /** Records what a system's own checks say about its stored data. See {@link System.verify}. */
-import type { Violation } from '../errors.ts';
-import { withCauses } from '../support/inspect-error.ts';
+import { violationIn } from '../support/inspect-error.ts';
 import { extendedWhileBusy } from './ready.ts';
 import type { DriveRequest } from './request.ts';
 import { messageOf, withTimeout } from './timeout.ts';
@@ -30,7 +29,7 @@ export function recordWrongData(
   error: unknown,
   during?: { readonly command: string; readonly node: string },
 ): boolean {
-  const violation = withCauses(error).find(({ name }) => name === 'Violation') as Violation | undefined;
+  const violation = violationIn(error);
   if (violation === undefined || damagesFiles(request)) return false;
   const when = during ? `during ${during.command} at ${during.node}` : 'after the final reads';
   request.recorder.annotate('violation', `${when}, the stored data was wrong: ${messageOf(error)}`, {

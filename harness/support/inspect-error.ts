@@ -13,8 +13,13 @@ export function withCauses(error: unknown, depth = 0): readonly Thrown[] {
  * Returns whether an error or one of its causes is a `Violation`. The name identifies the class, because a user's file
  * may import another copy of this package.
  */
-export const isViolation = (error: unknown): boolean =>
-  withCauses(error).some(({ name }) => name === 'Violation');
+export const isViolation = (error: unknown): boolean => violationIn(error) !== undefined;
+
+/** Returns the first `Violation` among an error and its causes, if there is one. */
+export const violationIn = (
+  error: unknown,
+): { readonly name?: unknown; readonly kind?: string } | undefined =>
+  withCauses(error).find(({ name }) => name === 'Violation');
 
 /**
  * Returns whether an error is a programming error, such as `x is not a function`, rather than a failure of the system

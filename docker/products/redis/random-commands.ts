@@ -3,7 +3,7 @@
  * replicas, the append-only file and a snapshot. No model of the commands is needed for that.
  */
 import { type AdminOperation, type Node, seeded, type SystemContext, type SystemOption } from 'labrys';
-import { wrongResult } from '../random-commands.ts';
+import { sendsRandomCommands, wrongResult } from '../random-commands.ts';
 import { requireAgreement } from '../agreement.ts';
 import { connectTo, type RedisConnection, type Reply } from './connection.ts';
 import { randomSteps, type Step } from './write-commands.ts';
@@ -85,8 +85,6 @@ const LOCAL_FIELDS = 'radix-tree-keys radix-tree-nodes seen-time active-time iid
 const knownDifferences = (info: Readonly<Record<string, string>>): string =>
   'valkey_version' in info ? 'idle:claimer idle:p idle:q' : 'idle:claimer';
 
-const typesOf = ({ settings }: SystemContext): string => settings.options['random-commands'] ?? 'none';
-
 /** A connection to one server. It is never reopened, so a restart or a failover ends a check with an ordinary error. */
 class Server implements Disposable {
   readonly node: Node;
@@ -166,7 +164,7 @@ class Server implements Disposable {
 export const amidRandomCommands = (operation: AdminOperation): AdminOperation => ({
   ...operation,
   async run(at, context) {
-    if (typesOf(context) === 'none') return await operation.run(at, context);
+    if (!sendsRandomCommands(context.settings)) return await operation.run(at, context);
     using server = await Server.at(at, context);
     const steps = randomSteps(seeded(context.time.now()), context.settings, DURING_FAULTS, false);
     const [effect] = await Promise.all([
@@ -255,7 +253,7 @@ async function search(primary: Server, replicas: readonly Server[], context: Sys
 
 /** Compares the results of the earlier random commands, and then tries new ones for some seconds. */
 export async function checkRandomCommands(nodes: readonly Node[], context: SystemContext): Promise<void> {
-  if (typesOf(context) === 'none') return;
+  if (!sendsRandomCommands(context.settings)) return;
   const servers: Server[] = [];
   try {
     for (const node of nodes) servers.push(await Server.at(node, context));
