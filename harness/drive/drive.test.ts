@@ -855,6 +855,38 @@ test.each([
   expect([summary.crashes, violationsIn(annotations)]).toEqual([[], []]);
 });
 
+test.each([
+  ['never', 6],
+  ['always', 2],
+] as const)(
+  'with the quorum %s, a fault that follows one with late exits begins after %i s',
+  async (quorum, seconds) => {
+    const began: number[] = [];
+    const fault: Fault = {
+      name: 'wear-out',
+      about: 'might end a node',
+      needs: [],
+      mayEndPrograms: true,
+      variants: ['one'],
+      async inject({ time }) {
+        began.push(Math.floor(time.now() / 1e9));
+        return {
+          what: 'n1',
+          nodes: ['n1'],
+          evidence: { outcome: 'confirmed', how: 'probed' },
+          heal: async () => {},
+        };
+      },
+    };
+    const faults = [1000, 2000].map((ms, i) => ({
+      ...scheduled(i, 'wear-out', ms, 500),
+      exclusive: true as const,
+    }));
+    await driven({ faults, quorum }, { faults: [fault] });
+    expect(began).toEqual([1, seconds]);
+  },
+);
+
 test('a program that takes long to exit after a fault has not crashed, unless it was ready in between', async () => {
   const crashes = async (exitsAfterMs: number, isReadyMeanwhile: boolean) => {
     let isExiting = false;

@@ -445,15 +445,14 @@ export class Nemesis {
 
   /**
    * Returns whether an exclusive fault must wait until no program can exit because of an earlier fault. The wait takes
-   * much of a short test, so it is omitted in the simulation, where programs rarely exit late. It is still needed if
-   * such an exit could cost the majority, or if a scenario would keep the node from being restarted.
+   * much of a short test. It is needed only if such an exit could cost the majority, if a scenario would keep the node
+   * from being restarted, or if the exit would disturb the probe of a fault between the services of an application.
    */
   #waitsForLateExits(): boolean {
-    const { readiness, faults, plan } = this.#request;
+    const { faults, plan } = this.#request;
     return (
-      !readiness.traits.hasVirtualTime ||
       faults.some(isScenario) ||
-      plan.faults.some((scheduled) => keepsMajority(plan, scheduled))
+      plan.faults.some((one) => keepsMajority(plan, one) || APPLICATION_VARIANTS.includes(one.variant))
     );
   }
 
