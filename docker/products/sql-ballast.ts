@@ -106,10 +106,21 @@ const COUNTED = 5;
 /**
  * Counts the rows of a few slices, beginning with `first`, and throws a {@link Violation} if the number is wrong. Unlike
  * {@link checkBallast}, this needs no values, so the server may answer from an index without visiting the rows.
+ *
+ * @param isDescending whether to scan backward, which needs other code to cope with concurrent splits and merges of pages
  */
-export async function countSlices(query: Query, { name, key }: BallastTable, first: number): Promise<void> {
+export async function countSlices(
+  query: Query,
+  { name, key }: BallastTable,
+  first: number,
+  isDescending = false,
+): Promise<void> {
   const range = `${key} BETWEEN ${keyOf(first * SLICE)} AND ${keyOf((first + COUNTED) * SLICE - 1)}`;
-  const rows = await query(`SELECT version, (SELECT COUNT(*) FROM ${name} WHERE ${range}) AS found
+  // Without the limit, the server could ignore the order.
+  const from = isDescending
+    ? `(SELECT ${key} FROM ${name} WHERE ${range} ORDER BY ${key} DESC LIMIT ${FIRST}) AS sorted`
+    : `${name} WHERE ${range}`;
+  const rows = await query(`SELECT version, (SELECT COUNT(*) FROM ${from}) AS found
     FROM ballast_versions WHERE slice BETWEEN ${first} AND ${first + COUNTED - 1}`);
   const expected = expectedCountOf(rows);
   const found = Number(rows[0]?.['found']);

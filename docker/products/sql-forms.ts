@@ -245,7 +245,10 @@ export class StatementRunner {
     };
     const bulk: Frame = (query, act) =>
       changeSlice(query, dialect.ballastIn(table), this.#random.below(slices)).then(act);
-    const count: Frame = (query, act) => countSlices(query, table, this.#random.below(slices)).then(act);
+    const count: Frame = (query, act) =>
+      countSlices(query, table, this.#random.below(slices), form({ plain: false, descending: true })).then(
+        act,
+      );
     return form<Frame | null>({
       plain: null,
       ...Object.fromEntries(beginnings),

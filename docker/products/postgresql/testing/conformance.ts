@@ -51,11 +51,13 @@ export function postgresqlConformance(
 
       await run("UPDATE accounts SET bank = 'ballast-moved' WHERE bank = 'ballast-10009000'");
       await expect(verify()).rejects.toThrow(/slice 9 of accounts has \d+ filler rows/);
-      const count = () =>
-        countSlices((sql) => session.query(sql, [], context.signal), WORKLOAD_TABLES.bank, 7);
-      await expect(count()).rejects.toThrow(/a count found \d+ filler rows in 3 slices/);
+      const count = (isDescending?: boolean) =>
+        countSlices((sql) => session.query(sql, [], context.signal), WORKLOAD_TABLES.bank, 7, isDescending);
+      for (const isDescending of [false, true])
+        await expect(count(isDescending)).rejects.toThrow(/a count found \d+ filler rows in 3 slices/);
       await run("UPDATE accounts SET bank = 'ballast-10009000' WHERE bank = 'ballast-moved'");
       await count();
+      await count(true);
 
       // PostgreSQL adds no entries to an index that is not ready.
       const setReady = (is: boolean): string =>
