@@ -15,6 +15,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import { connectTo, encode } from '../docker/products/etcd/api.ts';
+import { FIND_PROGRAMS, initialize } from '../docker/products/postgresql/start.ts';
 import { parseDuration } from '../harness/plan/parse.ts';
 import { compose } from '../harness/provision/docker/compose/program.ts';
 import type { Result } from '../harness/record/result.ts';
@@ -124,6 +125,27 @@ const MEASUREMENTS: Record<string, Measurement> = {
     assert.notEqual(result.verdict, 'could-not-run', result.sentence);
     const [from, to] = [ANNOUNCED, LOAD_BEGINS].map((line) => lines.findLast(({ text }) => line.test(text)));
     return `${((to?.machine ?? NaN) - (from?.machine ?? NaN)).toFixed(1)} s of CPU time for the second start`;
+  },
+  // Three servers start from copies of a database, without labfs, networks of their own, replication or tables.
+  async 'start-floor'() {
+    using data = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
+    const run = (script: string) =>
+      execa('unshare', ['--user', '--map-user=nobody', 'bash', '-ec', FIND_PROGRAMS + script], {
+        cwd: data.path,
+      });
+    await run(initialize('initial'));
+    const before = machineSeconds();
+    try {
+      await run(`
+        for n in 1 2 3; do
+          cp -a initial $n
+          pg_ctl start -D $n -l $n.log -o "-h '' -k $PWD/$n"
+          psql -h $PWD/$n -U postgres -c CHECKPOINT
+        done`);
+      return `${(machineSeconds() - before).toFixed(1)} s of CPU time`;
+    } finally {
+      await run('\nfor n in 1 2 3; do pg_ctl stop -D $n; done');
+    }
   },
   async application(checkout, seed) {
     const test = `examples/shop/system.ts --nemesis swarm --time 5s --seed ${seed}`;

@@ -48,7 +48,7 @@ PATH=$(dirname "$(readlink -f "$(command -v initdb || ls -v /usr/lib/postgresql/
  *
  * @param first statements that run before that, as words for the shell
  */
-const initialize = (folder: string, first = ''): string => `
+export const initialize = (folder: string, first = ''): string => `
 initdb --no-sync --auth=trust --wal-segsize=1 --username=postgres --encoding=UTF8 --locale=C ${folder}
 printf '%s\\n' ${first} 'UPDATE pg_database SET datistemplate = false' 'DROP DATABASE template'{0,1} |
   postgres --single -F -D ${folder} -c exit_on_error=on postgres`;
