@@ -5,6 +5,7 @@ import type { Node, SystemContext } from 'labrys';
 import { checksumOf, namesOf, requireAgreement } from '../agreement.ts';
 import { absentKeysOf, KeyBallast } from '../key-ballast.ts';
 import { decode, encode, requestOnce } from './api.ts';
+import { checkScratchKeys } from './random-commands.ts';
 
 /** The timeout for a request that reads or writes many keys, in ms. */
 const BULK_MS = 5000;
@@ -84,5 +85,6 @@ export async function verify(nodes: readonly Node[], context: SystemContext): Pr
     );
   });
   for (const node of nodes) await ballast.check(node, context);
+  await checkScratchKeys(nodes, context);
   return `all keys on ${namesOf(nodes)}`;
 }

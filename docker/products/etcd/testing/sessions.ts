@@ -9,6 +9,7 @@ import { testStoredData } from '../../testing/stored-data.ts';
 import { testWatches } from '../../testing/watches.ts';
 import { admin } from '../admin.ts';
 import { encode, requestOnce } from '../api.ts';
+import { checkScratchKeys, createScratchKeys } from '../random-commands.ts';
 import system from '../system.ts';
 
 /** Defines the tests for the etcd clients that use a revision as their session token, and for the forms. */
@@ -33,6 +34,19 @@ export function etcdSessions(runtime: Runtime): void {
     }).rejects.toBeInstanceOf(NotApplied);
     expect(session.token).toBeUndefined();
     expect(await client.watch(inSession(session, ''))).toContainEqual(['c', 7]);
+  });
+
+  test('random commands agree with their model, unless somebody else deletes the scratch keys', async () => {
+    const plain = etcd.context();
+    const context = { ...plain, settings: { ...plain.settings, options: { 'random-commands': 'keys' } } };
+    await createScratchKeys(etcd.nodes, context);
+    await admin['compact']?.run(etcd.node('n1'), context);
+    await checkScratchKeys(etcd.nodes, context);
+    const all = { key: encode('scratch-'), range_end: encode('scratch.') };
+    await requestOnce(etcd.node('n1'), context, 'kv/deleterange', all, 5000);
+    await expect(checkScratchKeys(etcd.nodes, context)).rejects.toThrow(
+      /n\d answered .* instead of .*scratch-/,
+    );
   });
 
   testSessionTokens(etcd, { reads: 'serializable' });
