@@ -5,18 +5,18 @@ import { REJECTIONS, ZooKeeperError, type Session } from './session.ts';
 const CREATE = 1;
 const DELETE = 2;
 const EXISTS = 3;
-const GET_DATA = 4;
+export const GET_DATA = 4;
 const SET_DATA = 5;
 const GET_CHILDREN = 8;
 const SYNC = 9;
-const GET_CHILDREN_2 = 12;
+export const GET_CHILDREN_2 = 12;
 const CHECK = 13;
-const MULTI = 14;
+export const MULTI = 14;
 const CREATE_2 = 15;
 const MULTI_READ = 22;
 const SET_WATCHES_2 = 105;
 /** The type of a result in a transaction that has failed. */
-const FAILED = -1;
+export const FAILED = -1;
 
 /** The names of the forms of reads and writes. */
 export const FORMS = [
@@ -30,7 +30,7 @@ export const FORMS = [
 ];
 
 /** A request that can be sent alone or as a part of a transaction. */
-type Request = readonly [type: number, body: Writer];
+export type Request = readonly [type: number, body: Writer];
 
 export function creation(
   path: string,
@@ -47,11 +47,17 @@ export const update = (path: string, data: string, version = -1): Request => [
   SET_DATA,
   new Writer().bytes(path).bytes(data).int(version),
 ];
-export const deletion = (path: string): Request => [DELETE, new Writer().bytes(path).int(-1)];
-const existenceCheck = (path: string): Request => [CHECK, new Writer().bytes(path).int(-1)];
+export const deletion = (path: string, version = -1): Request => [
+  DELETE,
+  new Writer().bytes(path).int(version),
+];
+export const versionCheck = (path: string, version = -1): Request => [
+  CHECK,
+  new Writer().bytes(path).int(version),
+];
 
 /** Returns the body of a request that consists of several others. */
-function bodyOfAll(requests: readonly Request[]): Writer {
+export function bodyOfAll(requests: readonly Request[]): Writer {
   const all = new Writer();
   for (const [type, body] of requests) all.int(type).bool(false).int(-1).append(body);
   return all.int(-1).bool(true).int(-1);
@@ -98,7 +104,7 @@ async function write<T>(
 ): Promise<T> {
   const multi = (...others: Request[]): Promise<T> => transact(session, [request, ...others], read, signal);
   if (form?.({ plain: false, 'failed-multi': true })) {
-    const failed = await multi(existenceCheck('/absent')).then(
+    const failed = await multi(versionCheck('/absent')).then(
       () => false,
       (error: Error) => error instanceof ZooKeeperError || Promise.reject(error),
     );
@@ -110,7 +116,7 @@ async function write<T>(
     form?.({
       plain: alone,
       multi: () => multi(),
-      'multi-with-check': () => multi(existenceCheck('/')),
+      'multi-with-check': () => multi(versionCheck('/')),
       // The sibling triggers watches, but no read may ever see it.
       'several-keys': () => multi(creation(`${path}~`, ''), deletion(`${path}~`)),
     }) ?? alone

@@ -11,18 +11,20 @@ const CONNECT_MS = 1_000;
 const PING_XID = -2;
 const WATCH_EVENT_XID = -1;
 const PING = 11;
-const CLOSE = -11;
+export const CLOSE = -11;
 
 /** Error codes with which a server rejects a request without executing it. The session continues. */
 export const REJECTIONS: Readonly<Record<number, string>> = {
   [-101]: 'no node',
   [-103]: 'bad version',
+  [-108]: 'no children for ephemerals',
   [-110]: 'node exists',
+  [-111]: 'not empty',
 };
 const SESSION_EXPIRED = -112;
 const DATA_INCONSISTENCY = -3;
 
-/** Thrown when the server rejects a request with `no node`, `bad version` or `node exists`. */
+/** Thrown when the server rejects a request with one of the {@link REJECTIONS}. */
 export class ZooKeeperError extends Error {}
 
 type ReplyHandler = (reply: Reader | Error) => void;

@@ -4,6 +4,7 @@ import { checksumOf, namesOf, requireAgreement } from '../agreement.ts';
 import { rowsOf, slicesOf } from '../ballast.ts';
 import { KeyBallast } from '../key-ballast.ts';
 import { SESSION_TIMEOUT_MS } from './client.ts';
+import { changeScratchTree, checkScratchTrees } from './random-commands.ts';
 import { creation, deletion, getAll, getChildren, sync, transact, update } from './requests.ts';
 import { Session } from './session.ts';
 
@@ -64,6 +65,7 @@ export const admin: Readonly<Record<string, AdminOperation>> = {
       return `${at.name} has the next version of ${slices} slices`;
     },
   },
+  'random-commands': changeScratchTree,
 };
 
 /** Returns a line for each descendant of a znode, with its path, its data and its version. */
@@ -92,5 +94,6 @@ export async function verify(nodes: readonly Node[], context: SystemContext): Pr
     return trees.map((lines) => `${lines.length} znodes with the checksum ${checksumOf(lines)}`);
   });
   await ballast.check(nodes[0] as Node, context);
+  await checkScratchTrees(nodes, context);
   return `all znodes on ${namesOf(nodes)}`;
 }

@@ -10,7 +10,8 @@ import { testForms } from '../../testing/forms.ts';
 import { testStoredData } from '../../testing/stored-data.ts';
 import { testSessionTokens } from '../../testing/sessions.ts';
 import { testWatches } from '../../testing/watches.ts';
-import { setData } from '../requests.ts';
+import { checkScratchTrees, createScratchTrees } from '../random-commands.ts';
+import { getChildren, setData } from '../requests.ts';
 import { Session } from '../session.ts';
 import system from '../system.ts';
 
@@ -40,6 +41,20 @@ export function zookeeperConformance(runtime: Runtime, { thorough }: { readonly 
       ],
     ],
   );
+
+  test('random commands agree with their model, unless somebody else changes the scratch znodes', async () => {
+    const plain = zookeeper.context();
+    const context = { ...plain, settings: { ...plain.settings, options: { 'random-commands': 'znodes' } } };
+    await createScratchTrees(zookeeper.nodes, context);
+    await checkScratchTrees(zookeeper.nodes, context);
+    const session = await Session.open(zookeeper.node('n1').address('client'), 10_000);
+    for (const name of await getChildren(session, '/', context.signal))
+      if (name.startsWith('scratch-')) await setData(session, `/${name}`, 'stray', -1, context.signal);
+    session.close();
+    await expect(checkScratchTrees(zookeeper.nodes, context)).rejects.toThrow(
+      /at n1, reading gives .*"stray"/,
+    );
+  });
 
   test('each data type works through several nodes', async () => {
     const [one, other] = await Promise.all([

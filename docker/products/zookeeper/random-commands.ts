@@ -1,0 +1,82 @@
+/** Sends random commands for scratch znodes before, during and after the faults of a test. */
+import {
+  type AdminOperation,
+  deadline,
+  type Node,
+  type SystemContext,
+  type SystemOption,
+  Violation,
+} from 'labrys';
+import { ignoreUnlessViolation } from '../ballast.ts';
+import { sendsRandomCommands, wrongResult } from '../random-commands.ts';
+import { setData } from './requests.ts';
+import { ScratchTree } from './scratch-tree.ts';
+import { Session } from './session.ts';
+
+export const randomCommandsOption: SystemOption = {
+  about: 'znodes: send random commands for scratch znodes, and compare the results with a model',
+  default: 'none',
+  choices: ['none', 'znodes'],
+  variations: ['znodes'],
+};
+
+/** How long the final check begins new sessions with commands, in ns. */
+const SEARCH_NS = 1e9;
+const SESSION_MS = 10_000;
+
+/** The trees that are idle and whose models are certain, keyed by the address of each node of their cluster. */
+const treesAt = new Map<string, ScratchTree[]>();
+const treesOf = (node: Node): ScratchTree[] => treesAt.get(node.address('client')) ?? [];
+
+/**
+ * Checks and changes the tree that has been idle longest, or a new one. The server cannot be behind the model, because
+ * opening a session is itself a write. After an error, the tree is abandoned, because a command may still take effect.
+ */
+async function visit(node: Node, changes: number, context: SystemContext): Promise<void> {
+  const { time } = context;
+  const trees = treesOf(node);
+  using limit = deadline(time, SESSION_MS / 2, context.signal);
+  const { signal } = limit;
+  const session = await Session.open(node.address('client'), SESSION_MS);
+  const tree = trees.shift() ?? new ScratchTree(`/scratch-${time.now()}`, time.now());
+  try {
+    await tree.check(session, signal);
+    for (let i = 0; i < changes; i++) await tree.change(session, signal);
+    if (changes > 0) await tree.check(session, signal);
+    await tree.endSession(session, signal);
+    trees.push(tree);
+  } catch (error) {
+    if (!(error instanceof Violation)) throw error;
+    // Znodes may be missing because the session has expired or the server is shutting down. This write then fails.
+    await setData(session, '/', '', -1, signal);
+    throw wrongResult(`at ${node.name}, ${error.message}`);
+  } finally {
+    session.close();
+  }
+}
+
+/** Creates trees that have to survive the faults. A failure only leaves fewer of them. */
+export async function createScratchTrees(nodes: readonly Node[], context: SystemContext): Promise<void> {
+  const trees: ScratchTree[] = [];
+  for (const node of nodes) treesAt.set(node.address('client'), trees);
+  if (sendsRandomCommands(context.settings))
+    await Promise.all(nodes.map((node) => visit(node, 20, context).catch(ignoreUnlessViolation)));
+}
+
+export const changeScratchTree: AdminOperation = {
+  about: 'send random commands for scratch znodes; it needs the option random-commands',
+  async run(at, context) {
+    if (!sendsRandomCommands(context.settings)) throw new Error('the option random-commands is none');
+    await visit(at, 30, context);
+    return `the results of 30 random commands at ${at.name} agree with the model`;
+  },
+};
+
+/** Checks what the faults have left of each tree on each server, and then sends more commands. */
+export async function checkScratchTrees(nodes: readonly Node[], context: SystemContext): Promise<void> {
+  if (!sendsRandomCommands(context.settings)) return;
+  for (const node of nodes)
+    for (let left = treesOf(node).length; left > 0; left--) await visit(node, 0, context);
+  for (let i = 0, end = context.time.now() + SEARCH_NS; context.time.now() < end; i++)
+    await visit(nodes[i % nodes.length] as Node, 30, context);
+}
