@@ -10,6 +10,7 @@ import {
   usesImages,
 } from 'labrys';
 import { retriesOption } from '../library-retries.ts';
+import { randomStatementsOption } from '../random-commands.ts';
 import { pausesOption } from '../sql-variations.ts';
 import { COLLECTIONS } from './clients.ts';
 import { CONFIG, filesOf, FIRST_FOLDER } from './config.ts';
@@ -43,6 +44,9 @@ export const options = {
       ['set', 'counter', 'list-append'].includes(workload) ? ['snapshot', 'majority'] : [],
   },
   pauses: pausesOption,
+  'random-commands': randomStatementsOption(
+    'also send random commands to scratch collections with random indexes, and compare the results with those of collections without indexes',
+  ),
   retries: retriesOption,
   thresholds: {
     about:

@@ -2,6 +2,7 @@ import { defineSystem, type Member, type Node, type SystemContext } from 'labrys
 import { clients, COLLECTIONS } from './clients.ts';
 import { commandOnce, DATABASE, type Document, helloOf, withClient, expectedErrors } from './connection.ts';
 import { forms } from './forms.ts';
+import { amidRandomCommands, startRandomCommands, verifyScratch } from './random-commands.ts';
 import {
   hasTransactions,
   MAINTENANCE_TIMEOUT_MS,
@@ -86,15 +87,20 @@ export const sharded = defineSystem({
     for (const name of [...COLLECTIONS, VERSIONS])
       await run({ shardCollection: `${DATABASE}.${name}`, key: { _id: 'hashed' } });
     await prepareCollection(router, context, workload);
+    startRandomCommands(nodes, context, [router], shards);
   },
-  verify: ([, router], context, workload) => verifyShards(router as Node, context, workload),
+  verify: async (nodes, context, workload) =>
+    verifyScratch(nodes, context, await verifyShards(nodes[1] as Node, context, workload)),
   roles: {
     names: [CONFIG_SERVER, ROUTER, 'shard'],
     of: async ({ name }) => name.replace(/\d+$/, ''),
   },
   admin: {
     'move-chunk': { about: 'move a range of documents to another shard', run: moveChunk },
-    'move-primary': { about: 'make another shard the primary shard of the database', run: movePrimary },
+    'move-primary': amidRandomCommands({
+      about: 'make another shard the primary shard of the database',
+      run: movePrimary,
+    }),
   },
   rarePaths: (options, workload) => ({
     ...serverPaths(options, workload),

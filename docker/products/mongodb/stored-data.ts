@@ -208,7 +208,7 @@ export async function verifyShards(
   return `${name} on all shards`;
 }
 
-async function validate(db: Db, name: string, node: Node): Promise<void> {
+export async function validate(db: Db, name: string, node: Node): Promise<void> {
   if (!(await db.listCollections({ name }).hasNext())) return;
   const reply = await db.command({ validate: name });
   // A router returns the reply of each shard.

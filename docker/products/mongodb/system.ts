@@ -5,6 +5,7 @@ import { FIRST_FOLDER, SET } from './config.ts';
 import { commandOnce, type Hello, helloOf, expectedErrors } from './connection.ts';
 import { COLLECTION_OF, forms } from './forms.ts';
 import { membership } from './membership.ts';
+import { amidRandomCommands, startRandomCommands, verifyScratch } from './random-commands.ts';
 import {
   compact,
   createCollections,
@@ -130,8 +131,10 @@ export default defineSystem({
     // In MongoDB 4.2, a transaction cannot create a collection.
     if (isVersion42(context.settings)) await createCollections(writable, context);
     await prepareCollection(writable, context, workload);
+    startRandomCommands(nodes, context);
   },
-  verify,
+  verify: async (nodes, context, workload) =>
+    verifyScratch(nodes, context, await verify(nodes, context, workload)),
   leaders: findPrimaries,
   roles: {
     names: ['secondary'],
@@ -142,9 +145,12 @@ export default defineSystem({
   },
   membership,
   admin: {
-    compact: { about: 'rewrite the collections of one server, and release their unused space', run: compact },
-    'create-index': createIndex,
-    'step-down': {
+    compact: amidRandomCommands({
+      about: 'rewrite the collections of one server, and release their unused space',
+      run: compact,
+    }),
+    'create-index': amidRandomCommands(createIndex),
+    'step-down': amidRandomCommands({
       about: 'make the primary a secondary, so that another server is elected',
       atLeader: true,
       async run(at, context) {
@@ -158,7 +164,7 @@ export default defineSystem({
         if (ismaster) throw new Error(`${at.name} is still the primary`);
         return `${at.name} is not the primary any more`;
       },
-    },
+    }),
   },
   clients: [...clients, causalSessionsClient, watchClient],
   forms,

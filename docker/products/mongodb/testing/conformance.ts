@@ -11,6 +11,8 @@ import { invocation, testCluster } from '../../../../harness/provision/testing/t
 import { testSessionTokens } from '../../testing/sessions.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
 import { testWatches } from '../../testing/watches.ts';
+import { withClient } from '../connection.ts';
+import { SCRATCH } from '../scratch-collection.ts';
 import system from '../system.ts';
 import { traitsOf } from '../../../../harness/traits.ts';
 
@@ -67,10 +69,21 @@ export function mongodbConformance(runtime: Runtime, { thorough }: { readonly th
   });
 }
 
-/** Defines the test of documents that clients find through a unique secondary index. */
+/** Defines the tests of random commands, and of documents that clients find through a unique secondary index. */
 export function secondaryKey(runtime: Runtime): void {
-  const options = { 'key-field': 'key', transactions: 'majority' };
+  const options = { 'key-field': 'key', transactions: 'majority', 'random-commands': 'samples' };
   const mongodb = testCluster(system, runtime, { size: 1, workload: 'counter', options });
+
+  test('random commands have the right results, and a stray document is noticed', async () => {
+    const verify = async () => system.verify?.(mongodb.nodes, mongodb.context(), 'counter');
+    expect(await verify()).toContain('random commands (1 of');
+    await withClient(mongodb.node('n1'), mongodb.context(), 10_000, async (client) => {
+      const db = client.db(SCRATCH);
+      for await (const { name } of db.listCollections({ name: /^c\d/ }))
+        await db.collection(name).insertOne({ t: new Date(0) });
+    });
+    await expect(verify()).rejects.toThrow('the final read at n1');
+  });
 
   test('concurrent additions in all forms create a single document for each key', async () => {
     const { forms = [] } = mongodb.context().settings;
