@@ -1,9 +1,12 @@
 import * as fc from 'fast-check';
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, fsyncSync, ftruncateSync, mkdirSync, openSync, readdirSync } from 'node:fs';
 import {
   existsSync,
+  fchmodSync,
+  fstatSync,
+  futimesSync,
   linkSync,
   readFileSync,
   renameSync,
@@ -16,7 +19,8 @@ import {
   unlinkSync,
 } from 'node:fs';
 import { writeFileSync, writeSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFile, rename, writeFile } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { NodeDisk } from '../../runtime.ts';
@@ -392,6 +396,42 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
     await expect(labfs.agent.request('set-fault', 'nap', 'EIO', 1, 0)).rejects.toThrow('no such fault');
     await expect(labfs.agent.request('nonsense')).rejects.toThrow('unknown command nonsense');
     expect(await labfs.agent.request('crash', 0, 1)).toEqual(['0', '0', '0']);
+  });
+
+  test.each<[string, (path: string) => void]>([
+    ['it has been removed', unlinkSync],
+    ['it has been replaced', (path) => (writeFileSync(`${path}.new`, ''), renameSync(`${path}.new`, path))],
+    ['its directory has been removed', (path) => rmSync(dirname(path), { recursive: true })],
+  ])('an open file keeps its attributes after %s', async (_, remove) => {
+    const folder = join(mountpoint, 'old');
+    mkdirSync(folder);
+    const [fd, ofFolder] = [openSync(join(folder, 'file'), 'w+'), openSync(folder, 'r')];
+    remove(join(folder, 'file'));
+    for (const size of [3, 6]) {
+      writeSync(fd, 'abc');
+      fchmodSync(fd, 0o600);
+      futimesSync(fd, size, size);
+      await sleep(80);
+      expect(fstatSync(fd)).toMatchObject({ size, nlink: 0, mode: 0o100600, mtimeMs: 1000 * size });
+      expect(readFileSync(`/proc/self/fd/${fd}`)).toHaveLength(size);
+      expect(fstatSync(ofFolder).isDirectory()).toBe(true);
+      await labfs.agent.request('mark-durable');
+    }
+    for (const one of [fd, ofFolder]) closeSync(one);
+    rmSync(folder, { recursive: true, force: true });
+  });
+
+  test('readers always find a file that is being replaced, and hard links share their locks', async () => {
+    const [path, link] = [join(mountpoint, 'current'), join(mountpoint, 'link')];
+    writeFileSync(path, 'data');
+    const repeat = async (act: () => Promise<void>): Promise<void> => {
+      for (let i = 0; i < 300; i++) await act();
+    };
+    const read = async (): Promise<void> => expect(await readFile(path, 'utf8')).toBe('data');
+    await Promise.all([() => writeFile(link, 'data').then(() => rename(link, path)), read, read].map(repeat));
+    linkSync(path, link);
+    expect(spawnSync('flock', [path, 'flock', '--nonblock', '-E', '9', link, 'true']).status).toBe(9);
+    for (const one of [path, link]) unlinkSync(one);
   });
 
   test('an open file without a name stays usable, and its inode is not confused with a new file’s', async () => {

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 static char *word(char **rest) {
     char *found;
@@ -22,7 +23,8 @@ static void crash(const char *id, const char *pages, const char *names) {
     long undone = names_crash(keep_names);
     store_crash(keep_pages, keep_names > 0, &lost, &kept);
     unlock();
-    cache_await_expiry(now_ms());
+    /* The kernel rounds a timeout up to its clock ticks, which take at most 10 ms. */
+    for (struct timespec left = {.tv_nsec = (CACHE_MS + 25) * 1000000L}; nanosleep(&left, &left) < 0;) {}
     printf("%s ok %ld %ld %ld\n", id, lost, kept, undone);
 }
 

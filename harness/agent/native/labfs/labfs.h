@@ -1,12 +1,18 @@
 /* Declarations that are shared by the source files of labfs. */
 #pragma once
 #define _GNU_SOURCE
+#include <limits.h>
 #include <stdbool.h>
 #include <stdint.h>
 #include <sys/stat.h>
 #include <sys/types.h>
 
 #define PAGE 4096
+/*
+ * How long the kernel may cache names and attributes. Without that, every component of a path and every read would cost a
+ * request to this process. The kernel sees every change except a crash, which therefore waits for the cache to expire.
+ */
+#define CACHE_MS 50
 
 /*
  * --- store.c tracks file contents, both as readers see them and as they would be after a crash. Callers must hold
@@ -145,18 +151,31 @@ bool sync_is_interrupted(pid_t caller);
  */
 long syncs_slow_down(double ms);
 
-/* --- cache.c decides how long the kernel may cache names and attributes. */
+/* --- inodes.c maps the kernel's handles to files in the backing directory. Callers must hold `lock`. */
 
-/* Takes control of libfuse's two timeouts, which are in seconds. */
-void cache_enable(double *of_names, double *of_attributes);
+struct inode;
+
+/* Returns the handle of the backing directory itself. */
+struct inode *inodes_open(int folder);
+/* Returns the handle of a file that has been found or created in `parent`, and adds a reference to it. */
+struct inode *inode_remember(struct inode *parent, const char *name, const struct stat *about, bool is_new);
+/* Removes references from a handle, and frees it if none remain. */
+void inode_forget(struct inode *inode, uint64_t count);
+/* Writes the path of a name in `parent`, relative to the backing directory. Returns 0 or a negative errno. */
+int inode_path(const struct inode *parent, const char *name, char path[PATH_MAX]);
 /*
- * Stops the caching of attributes for a few seconds, and returns the time since which none have been cached. The caller
- * of this function and of the next one must hold the lock.
+ * Returns a new O_PATH descriptor and the attributes of the backing file, or a negative errno. If a crash has undone the
+ * file's name, that is -ESTALE, which makes the kernel look the path up again.
  */
-double cache_suspend(void);
-void cache_resume_if_due(void);
-/* Waits until the kernel has forgotten what it cached before the given time. The caller must not hold the lock. */
-void cache_await_expiry(double cached_before);
+int inode_open(const struct inode *inode, struct stat *about);
+/* Returns true if a file is inside the node's directory. All other files belong to the harness. */
+bool inode_is_of_node(const struct inode *inode);
+/*
+ * The first function must be called before a name is removed or overwritten, and the second after a file has been moved
+ * to a name. `path` is the result of inode_path.
+ */
+void inode_loses_name(const struct inode *parent, const char *name, const char *path);
+void inode_has_name(struct inode *parent, const char *name, const char *path);
 
 /* --- command.c executes the requests that arrive on stdin. */
 
