@@ -93,8 +93,9 @@ async function evidenceOfLimit(
   const dead = await namesIn(nodes, 'dead');
   const free = now.filter((one) => one.limit >= (usual(before, one)?.limit ?? Infinity));
   if (free.length > 0) return indeterminate(free.map(said).join('; '));
+  // A process that has started in the meantime has inherited its parent's limit, which may leave it more room.
   const given = asked.filter(
-    ({ node, refused, notAttempted }) => !dead.has(node) && !refused && !notAttempted,
+    (one) => !dead.has(one.node) && !one.refused && !one.notAttempted && usual(before, one),
   );
   if (given.length > 0)
     return indeterminate(
@@ -145,8 +146,10 @@ async function evidenceOfRestoredLimit(
     : confirmed(`the original limits are restored for ${now.map(({ process }) => process).join(', ')}`);
 }
 
-const usual = (before: readonly Read[], { node, process }: Read): Read | undefined =>
-  before.find((one) => one.node === node && one.process === process);
+const usual = (
+  before: readonly Read[],
+  { node, process }: Pick<Read, 'node' | 'process'>,
+): Read | undefined => before.find((one) => one.node === node && one.process === process);
 
 const said = ({ node, process, limit: may, used: has }: Read): string =>
   `${node}: ${process} has a limit of ${may} and uses ${has}`;
