@@ -98,7 +98,15 @@ fi
 start=
 if grep -q 'safe_to_bootstrap: 1' database/grastate.dat; then start=--wsrep-new-cluster
 elif grep -q 'seqno: *-1' database/grastate.dat; then
-  mariadbd --defaults-file=my.cnf --wsrep-recover --log-error="$1/recover.log"
+  : > recover.log
+  mariadbd --defaults-file=my.cnf --wsrep-recover --log-error="$1/recover.log" &
+  # This program does not always exit, so it is killed three seconds after it has printed the position.
+  waits=0
+  while kill -0 $! 2> /dev/null; do
+    if grep -q 'Recovered position' recover.log && ((++waits > 30)); then kill -KILL $! || true; fi
+    sleep 0.1
+  done
+  wait $! || ((waits > 30))
   start=--wsrep-start-position=$(sed -n 's/.*Recovered position: *//p' recover.log | tail -1)
 fi
 exec mariadbd --defaults-file=my.cnf $start`;

@@ -59,11 +59,17 @@ export default defineSystem({
     const [row] = await queryOnce(GALERA, node, 'SELECT version() AS version', context);
     return /[\d.]+/.exec(String(row?.['version']))?.[0];
   },
-  async setup([first], { settings, signal }, workload = '') {
-    const session = await connectTo(GALERA, first as Node, settings, signal);
+  async setup(nodes, { settings, signal }, workload = '') {
+    const session = await connectTo(GALERA, nodes[0] as Node, settings, signal);
     for (const statement of [...SCHEMA, ...variedSchema(workload, settings)])
       await session.query(statement, [], signal);
     session.close();
+    // MariaDB does not sync the definition of partitions, so the first power failure would otherwise destroy the table.
+    for (const node of settings.options['partitions'] === 'hash' ? nodes : []) {
+      const own = await connectTo(GALERA, node, { options: {} }, signal);
+      await own.query('SELECT * FROM ballast_versions', [], signal).finally(() => own.close());
+      await node.exec?.(['find', 'database', '-name', '*.par', '-exec', 'sync', '{}', '+'], signal);
+    }
   },
   admin: adminOf(GALERA, { atLeader: false }),
   verify: verifierOf((node, { signal }) => connectTo(GALERA, node, { options: {} }, signal)),
