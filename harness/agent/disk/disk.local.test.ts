@@ -19,7 +19,7 @@ import {
   unlinkSync,
 } from 'node:fs';
 import { writeFileSync, writeSync } from 'node:fs';
-import { readFile, rename, writeFile } from 'node:fs/promises';
+import { open, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
@@ -419,6 +419,41 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
     }
     for (const one of [fd, ofFolder]) closeSync(one);
     rmSync(folder, { recursive: true, force: true });
+  });
+
+  test('a write changes the modification time and the blocks of a file, and a sync does not', async () => {
+    const path = join(mountpoint, 'dated');
+    const fd = openSync(path, 'w');
+    futimesSync(fd, 1, 1);
+    writeSync(fd, 'data');
+    expect(fstatSync(fd).mtimeMs).toBeGreaterThan(1000);
+    expect(fstatSync(fd).blocks).toBe(PAGE / 512);
+    futimesSync(fd, 2, 2);
+    fsyncSync(fd);
+    closeSync(fd);
+    await sleep(80);
+    expect(statSync(path).mtimeMs).toBe(2000);
+    unlinkSync(path);
+  });
+
+  test('a fault for reads affects pages that the kernel had cached', async () => {
+    const path = join(mountpoint, 'cached');
+    writeFileSync(path, 'data');
+    await using file = await open(path);
+    await file.read({ position: 0 });
+    await labfs.agent.request('set-fault', 'read', 'EIO', 1, 0);
+    await expect(file.read({ position: 0 })).rejects.toThrow('EIO');
+    await labfs.agent.request('set-fault', 'read', '-', 0, 0);
+    unlinkSync(path);
+  });
+
+  test('a long directory is listed completely', () => {
+    const folder = join(mountpoint, 'long');
+    const names = Array.from({ length: 500 }, (_, i) => `${'x'.repeat(i % 50)}${i}`);
+    mkdirSync(folder);
+    for (const name of names) writeFileSync(join(folder, name), '');
+    expect(readdirSync(folder).toSorted()).toEqual(names.toSorted());
+    rmSync(folder, { recursive: true });
   });
 
   test('readers always find a file that is being replaced, and hard links share their locks', async () => {

@@ -54,6 +54,7 @@ void command_run(char *line) {
     else if (command && !strcmp(command, "slow-syncs") && count == 1) slow_syncs(id, words[0]);
     else if (command && !strcmp(command, "set-fault") && count == 4) {
         bool valid = fault_set(words[0], words[1], words[2], words[3]);
+        if (valid && !strcmp(words[0], "read")) drop_cached_pages();
         printf(valid ? "%s ok\n" : "%s error no such fault\n", id);
     } else if (command && !strcmp(command, "hits") && count == 1) {
         long hits = fault_hits(words[0]);

@@ -28,6 +28,7 @@ struct inode {
 };
 
 static struct inode *inodes[BUCKETS];
+static long total;
 static struct inode root = {.references = 1};
 
 struct inode *inodes_open(int folder) {
@@ -64,6 +65,7 @@ struct inode *inode_remember(struct inode *parent, const char *name, const struc
         if (!(inode = malloc(sizeof *inode))) abort();
         *inode = (struct inode){.number = about->st_ino, .type = about->st_mode & S_IFMT, .next = *first, .fd = -1};
         *first = inode;
+        total++;
     }
     inode->references++;
     set_name(inode, parent, name);
@@ -75,6 +77,7 @@ void inode_forget(struct inode *inode, uint64_t count) {
     struct inode **at = &inodes[inode->number % BUCKETS];
     while (*at != inode) at = &(*at)->next;
     *at = inode->next;
+    total--;
     if (inode->fd >= 0) close(inode->fd);
     inode_forget(inode->parent, 1);
     free(inode->name);
@@ -116,4 +119,13 @@ void inode_loses_name(const struct inode *parent, const char *name, const char *
 void inode_has_name(struct inode *parent, const char *name, const char *path) {
     struct inode *inode = find_at(path);
     if (inode) set_name(inode, parent, name);
+}
+
+struct inode **inodes_of_files(void) {
+    struct inode **all = calloc(total + 1, sizeof *all), **next = all;
+    if (!all) abort();
+    for (int i = 0; i < BUCKETS; i++)
+        for (struct inode *inode = inodes[i]; inode; inode = inode->next)
+            if (S_ISREG(inode->type)) *next++ = inode;
+    return all;
 }

@@ -35,11 +35,11 @@ struct handle {
     long losses;
 };
 
-/* An open directory, and its entries in the kernel's format. */
+/* An open directory, and the entries that it had when the listing began. */
 struct listing {
-    DIR *folder;
-    char *entries;
-    size_t size;
+    int fd;
+    struct dirent **entries;
+    int count;
 };
 
 static int status(int result) { return result < 0 ? -errno : 0; }
@@ -67,7 +67,7 @@ static int delay_sync(fuse_req_t request, bool of_node) {
 /* Turns the attributes of a backing file into those that programs see. The caller must hold the lock. */
 static void present(struct stat *about) {
     struct file *file = S_ISREG(about->st_mode) ? file_find(about) : NULL;
-    if (file) about->st_size = file_size(file);
+    if (file) file_present(file, about);
     long removed = names_removed_links(about->st_ino);
     about->st_nlink = S_ISDIR(about->st_mode) && removed ? 0 : about->st_nlink - removed;
 }
@@ -135,7 +135,10 @@ static int set_attributes(int fd, const struct stat *to, int which, bool of_node
     }
     struct timespec times[] = {time_to_set(to->st_atim, which & FUSE_SET_ATTR_ATIME, which & FUSE_SET_ATTR_ATIME_NOW),
                                time_to_set(to->st_mtim, which & FUSE_SET_ATTR_MTIME, which & FUSE_SET_ATTR_MTIME_NOW)};
-    return status(utimensat(AT_FDCWD, path_of(fd), times, 0));
+    struct stat about;
+    if (utimensat(AT_FDCWD, path_of(fd), times, 0) < 0 || fstat(fd, &about) < 0) return -errno;
+    if (which & FUSE_SET_ATTR_MTIME && file_find(&about)) file_set_modified(file_find(&about), about.st_mtim);
+    return 0;
 }
 
 static void fs_setattr(fuse_req_t request, fuse_ino_t id, struct stat *to, int which, struct fuse_file_info *info) {
@@ -390,7 +393,7 @@ static void fs_fsync(fuse_req_t request, fuse_ino_t id, int data_only, struct fu
 static void fs_fsyncdir(fuse_req_t request, fuse_ino_t id, int data_only, struct fuse_file_info *info) {
     (void)data_only;
     struct stat about;
-    int error = status(fstat(dirfd(listing_of(info)->folder), &about));
+    int error = status(fstat(listing_of(info)->fd, &about));
     if (!error) error = delay_sync(request, is_of_node(id));
     lock();
     if (!error) names_synced(about.st_ino);
@@ -420,22 +423,25 @@ static void fs_opendir(fuse_req_t request, fuse_ino_t id, struct fuse_file_info 
     struct stat about;
     lock();
     int fd = inode_open(inode_of(id), &about);
-    DIR *folder = fd < 0 ? NULL : opendir(path_of(fd));
-    int error = fd < 0 ? fd : -errno;
     unlock();
-    if (fd >= 0) close(fd);
-    if (!folder) return reply(request, error);
+    if (fd < 0) return reply(request, fd);
     struct listing *listing = calloc(1, sizeof *listing);
     if (!listing) abort();
-    listing->folder = folder;
+    listing->fd = fd;
     info->fh = (uintptr_t)listing;
     fuse_reply_open(request, info);
 }
 
+static void clear(struct listing *listing) {
+    while (listing->count > 0) free(listing->entries[--listing->count]);
+    free(listing->entries);
+    listing->entries = NULL;
+}
+
 static void fs_releasedir(fuse_req_t request, fuse_ino_t id, struct fuse_file_info *info) {
     (void)id;
-    closedir(listing_of(info)->folder);
-    free(listing_of(info)->entries);
+    close(listing_of(info)->fd);
+    clear(listing_of(info));
     free(listing_of(info));
     reply(request, 0);
 }
@@ -444,21 +450,31 @@ static void fs_releasedir(fuse_req_t request, fuse_ino_t id, struct fuse_file_in
 static void fs_readdir(fuse_req_t request, fuse_ino_t id, size_t size, off_t offset, struct fuse_file_info *info) {
     struct listing *listing = listing_of(info);
     if (offset == 0 || !listing->entries) {
-        listing->size = 0;
-        rewinddir(listing->folder);
-        for (struct dirent *entry; (entry = readdir(listing->folder));) {
-            if (id == FUSE_ROOT_ID && !strcmp(entry->d_name, REMOVED)) continue;
-            struct stat about = {.st_ino = entry->d_ino, .st_mode = entry->d_type << 12};
-            size_t at = listing->size, length = fuse_add_direntry(request, NULL, 0, entry->d_name, NULL, 0);
-            if (!(listing->entries = realloc(listing->entries, listing->size += length))) abort();
-            fuse_add_direntry(request, listing->entries + at, length, entry->d_name, &about, listing->size);
-        }
+        clear(listing);
+        listing->count = scandirat(listing->fd, ".", &listing->entries, NULL, NULL);
+        if (listing->count < 0) return reply(request, -errno);
     }
-    size_t left = (size_t)offset < listing->size ? listing->size - offset : 0;
-    fuse_reply_buf(request, left ? listing->entries + offset : NULL, left < size ? left : size);
+    char data[PAGE];
+    size_t used = 0, room = size < PAGE ? size : PAGE;
+    while (offset < listing->count) {
+        struct dirent *entry = listing->entries[offset++];
+        if (id == FUSE_ROOT_ID && !strcmp(entry->d_name, REMOVED)) continue;
+        struct stat about = {.st_ino = entry->d_ino, .st_mode = entry->d_type << 12};
+        size_t length = fuse_add_direntry(request, data + used, room - used, entry->d_name, &about, offset);
+        if (length > room - used) break;
+        used += length;
+    }
+    fuse_reply_buf(request, data, used);
+}
+
+/* All writes pass through the kernel, so it need not discard a file's pages whenever the modification time changes. */
+static void fs_init(void *unused, struct fuse_conn_info *connection) {
+    (void)unused;
+    connection->want &= ~FUSE_CAP_AUTO_INVAL_DATA;
 }
 
 static const struct fuse_lowlevel_ops operations = {
+    .init = fs_init,
     .lookup = fs_lookup, .forget = fs_forget, .getattr = fs_getattr, .setattr = fs_setattr, .readlink = fs_readlink,
     .mkdir = fs_mkdir, .mknod = fs_mknod, .unlink = fs_unlink, .rmdir = fs_unlink, .symlink = fs_symlink,
     .rename = fs_rename, .link = fs_link, .statfs = fs_statfs, .open = fs_open, .create = fs_create,
@@ -467,6 +483,14 @@ static const struct fuse_lowlevel_ops operations = {
 };
 
 static struct fuse_session *session;
+
+void drop_cached_pages(void) {
+    lock();
+    struct inode **all = inodes_of_files();
+    unlock();
+    for (struct inode **one = all; *one; one++) fuse_lowlevel_notify_inval_inode(session, (uintptr_t)*one, 0, 0);
+    free(all);
+}
 
 /*
  * Executes requests until stdin is closed, and then unmounts the file system. The backing directory is left with the

@@ -42,14 +42,15 @@ struct file *file_find(const struct stat *about);
  */
 void file_unlinked(const struct stat *about);
 
-off_t file_size(const struct file *file);
+/* Replaces the size, the blocks and the modification time of the backing file by those that readers see. */
+void file_present(const struct file *file, struct stat *about);
+void file_set_modified(struct file *file, struct timespec time);
 bool file_is_of_node(const struct file *file);
 /* Returns the number of additional blocks that the file needs in order to hold data from `at` to `end`. */
 long file_missing_blocks(const struct file *file, off_t at, off_t end);
 long file_blocks(const struct file *file);
 /* Allocates blocks for the range from `at` to `end`, without changing the size of the file. */
 void file_allocate(struct file *file, off_t at, off_t end);
-int file_descriptor(const struct file *file);
 /* The following functions return a byte count or 0 on success, and a negative errno on failure. */
 ssize_t file_read(struct file *file, char *into, size_t size, off_t at);
 ssize_t file_write(struct file *file, const char *from, size_t size, off_t at);
@@ -176,6 +177,13 @@ bool inode_is_of_node(const struct inode *inode);
  */
 void inode_loses_name(const struct inode *parent, const char *name, const char *path);
 void inode_has_name(struct inode *parent, const char *name, const char *path);
+/* Returns the handles of all regular files, followed by NULL. The caller must free the array. */
+struct inode **inodes_of_files(void);
+
+/* --- labfs.c serves the kernel's requests. */
+
+/* Empties the kernel's page cache, so that the next reads reach this process. The caller must not hold the lock. */
+void drop_cached_pages(void);
 
 /* --- command.c executes the requests that arrive on stdin. */
 

@@ -17,6 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 /*
@@ -59,6 +60,8 @@ struct file {
     struct hole hole[MAX_HOLES];
     int holes;
     bool of_node;
+    /* The modification time that readers see. That of the backing file changes at a sync, and not at a write. */
+    struct timespec modified;
     /* The number of failed syncs that left some of the file's pages unwritten. */
     long losses;
     long pages, slots; /* number of pages in the hash table, and its size */
@@ -67,7 +70,7 @@ struct file {
 };
 
 static struct file *files[BUCKETS];
-static long total_pages;
+static long total_pages, total_files;
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 
 void lock(void) { pthread_mutex_lock(&mutex); }
@@ -103,6 +106,8 @@ struct file *file_open(int fd, bool of_node) {
         file->visible = about.st_size;
         file->allocated = round_up(about.st_size);
         file->of_node = of_node;
+        file->modified = about.st_mtim;
+        total_files++;
         file->slot = allocate(file->slots, sizeof *file->slot);
         file->next = files[file->inode % BUCKETS];
         files[file->inode % BUCKETS] = file;
@@ -127,13 +132,18 @@ static void discard_pages(struct file *file, int kinds, off_t from) {
 
 /*
  * Frees the in-memory state of a file that is no longer needed. The file must be closed. It must also either have been
- * deleted, or be fully durable and have no holes.
+ * deleted, or be fully durable and have neither holes nor reserved blocks. Each file needs a descriptor, so if half of
+ * those are in use, the file is written back and freed anyway.
  */
 static void free_if_unused(struct file *file) {
     struct stat about;
-    if (file->users > 0) return;
-    bool deleted = fstat(file->fd, &about) == 0 && about.st_nlink == 0;
-    if (!deleted && (file->pages > 0 || file->holes > 0 || file->size != file->durable || file->visible != file->durable)) return;
+    if (file->users > 0 || fstat(file->fd, &about) < 0) return;
+    bool is_durable = file->pages == 0 && file->size == file->durable && file->visible == file->durable;
+    bool is_needed = about.st_nlink > 0 && (!is_durable || file->holes > 0 || file->allocated > round_up(file->size));
+    if (is_needed && (total_files < sysconf(_SC_OPEN_MAX) / 2 || file_sync(file) < 0)) return;
+    if (is_needed || memcmp(&about.st_mtim, &file->modified, sizeof file->modified))
+        futimens(file->fd, (struct timespec[]){{.tv_nsec = UTIME_OMIT}, file->modified});
+    total_files--;
     discard_pages(file, DIRTY | UNWRITTEN, 0);
     struct file **at = &files[file->inode % BUCKETS];
     while (*at != file) at = &(*at)->next;
@@ -157,9 +167,15 @@ void file_unlinked(const struct stat *about) {
     if (file) free_if_unused(file);
 }
 
-off_t file_size(const struct file *file) { return file->size; }
+void file_present(const struct file *file, struct stat *about) {
+    about->st_size = file->size;
+    about->st_blocks = file_blocks(file) * (PAGE / 512);
+    about->st_mtim = file->modified;
+}
+
+void file_set_modified(struct file *file, struct timespec time) { file->modified = time; }
+static void touch(struct file *file) { clock_gettime(CLOCK_REALTIME_COARSE, &file->modified); }
 long file_losses(const struct file *file) { return file->losses; }
-int file_descriptor(const struct file *file) { return file->fd; }
 bool file_is_of_node(const struct file *file) { return file->of_node; }
 
 static off_t round_down(off_t at) { return at / PAGE * PAGE; }
@@ -284,6 +300,7 @@ ssize_t file_write(struct file *file, const char *from, size_t size, off_t at) {
     }
     if (at + (off_t)size > file->size) file->size = at + size;
     file_allocate(file, at, at + size);
+    touch(file);
     if (total_pages > MAX_PAGES) {
         int error = file_sync(file);
         if (error) return error;
@@ -329,11 +346,11 @@ void file_extend(struct file *file, off_t size) {
 }
 
 int file_truncate(struct file *file, off_t size) {
+    touch(file);
     if (size >= file->size) {
         file_allocate(file, round_up(size), round_up(size));
         return file_extend(file, size), 0;
     }
-    futimens(file->fd, (struct timespec[]){{.tv_nsec = UTIME_OMIT}, {.tv_nsec = UTIME_NOW}});
     discard_pages(file, DIRTY | UNWRITTEN, size);
     struct page *last = *page_slot(file, size / PAGE);
     if (last) memset(last->data + size % PAGE, 0, PAGE - size % PAGE);
@@ -360,6 +377,11 @@ static void crash(struct file *file, double keep, bool truncations, long *lost, 
     discard_pages(file, DIRTY | UNWRITTEN, 0);
     /* When a truncation is undone, the file gets its blocks back. */
     if (file->visible < file->durable) file_allocate(file, file->visible, file->durable);
+    /* The blocks of lost appends are not reserved. */
+    if (file->size > file->durable && file->allocated == round_up(file->size)) {
+        remove_holes(file, (struct hole){round_up(file->durable), file->allocated});
+        file->allocated = round_up(file->durable);
+    }
     file->size = file->visible = file->durable;
 }
 
