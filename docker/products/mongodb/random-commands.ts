@@ -90,7 +90,7 @@ async function runRound(
   );
   await Promise.allSettled([documents]);
   // After an election, some of the round's writes may have been rolled back.
-  if ((await terms()) === before) finished.set(collection, await documents);
+  if ((await terms().catch(terms)) === before) finished.set(collection, await documents);
 }
 
 const primaryOf = (servers: readonly Node[], context: SystemContext): Promise<Node> =>

@@ -207,7 +207,9 @@ export class ScratchCollection {
         .collection<{ _id: string; primary: string }>('databases')
         .findOne({ _id: SCRATCH });
       const to = this.#shards.find((shard) => shard !== home?.primary);
-      await client.db('admin').command({ moveChunk: `${SCRATCH}.${this.name}`, find, to });
+      await client
+        .db('admin')
+        .command({ moveChunk: `${SCRATCH}.${this.name}`, find, to, _waitForDelete: true });
     } else
       await db.command({
         collMod: this.name,

@@ -11,7 +11,7 @@ import { ignoreUnlessViolation } from '../ballast.ts';
 import { sendsRandomCommands, wrongResult } from '../random-commands.ts';
 import { setData } from './requests.ts';
 import { ScratchTree } from './scratch-tree.ts';
-import { Session } from './session.ts';
+import { INCONSISTENT, Session } from './session.ts';
 
 export const randomCommandsOption: SystemOption = {
   about: 'znodes: send random commands for scratch znodes, and compare the results with a model',
@@ -46,7 +46,9 @@ async function visit(node: Node, changes: number, context: SystemContext): Promi
     await tree.endSession(session, signal);
     trees.push(tree);
   } catch (error) {
-    if (!(error instanceof Violation)) throw error;
+    // A visit without changes leaves the model certain, so the next attempt must check the same tree.
+    if (changes === 0) trees.push(tree);
+    if (!(error instanceof Violation) || error.message === INCONSISTENT) throw error;
     // Znodes may be missing because the session has expired or the server is shutting down. This write then fails.
     await setData(session, '/', '', -1, signal);
     throw wrongResult(`at ${node.name}, ${error.message}`);

@@ -23,6 +23,8 @@ export const REJECTIONS: Readonly<Record<number, string>> = {
 };
 const SESSION_EXPIRED = -112;
 const DATA_INCONSISTENCY = -3;
+/** The message of the violation with which that error ends a session. */
+export const INCONSISTENT = 'ZooKeeper found a data inconsistency';
 
 /** Thrown when the server rejects a request with one of the {@link REJECTIONS}. */
 export class ZooKeeperError extends Error {}
@@ -134,7 +136,7 @@ export class Session {
     const rejection = REJECTIONS[code];
     if (rejection !== undefined) throw new ZooKeeperError(rejection);
     this.#end(new Error(`ZooKeeper answered ${code}`));
-    if (code === DATA_INCONSISTENCY) throw new Violation('ZooKeeper found a data inconsistency');
+    if (code === DATA_INCONSISTENCY) throw new Violation(INCONSISTENT);
     throw code === SESSION_EXPIRED
       ? new NotApplied('the session has expired')
       : new Error(`ZooKeeper answered ${code}`);
