@@ -72,17 +72,17 @@ A test lasts about ${SIMULATED_TEST_MS / 1000} s in the simulation and ${TIME_MS
 
 A simulated swarm stops at the first violation. On real nodes, a test stops as soon as a violation is certain, but the swarm goes on, because the most frequent problem, such as a documented loss of writes, would otherwise hide all others. It prints each distinct violation when it first appears, and lists them all at the end. A later test of the same workload runs to its end, so that it can show other anomalies too. If the swarm has only one workload, or if you give \`--workload\`, \`--model\`, \`--bug\` or \`--stop-on-violation\`, it ends at the first violation that is not [listed as known](../how-to/nightly.md#known-violations).
 
-Light tests, which run at most ${LIGHT_RATE} operations per second, run side by side on \`local\` and \`docker\` as far as the measured use of the processor and the memory allows. Any other test reserves ${HEAVY_PROCESSORS} cores, so it runs alone on a small machine. Among every ten tests, the light ones run first, followed by those that run only maintenance commands. Tests 2, 6, 12, 16 and so on end with \`--outages\`. The tests that a seed plans do not depend on the number of cores.
+Light tests, which run at most ${LIGHT_RATE} operations per second, run side by side on \`local\` and \`docker\` as far as the measured use of the processor and the memory allows. Any other test reserves ${HEAVY_PROCESSORS} cores, so it runs alone on a small machine. A test's number is its position in the plan. On a machine with several cores, the light ones among every ten tests run first, followed by those that run only maintenance commands. Tests 2, 6, 12, 16 and so on end by killing each node in turn (\`--outages\`), if their workload stores data. The tests that a seed plans do not depend on the number of cores.
 
 Each test chooses a workload and [the settings that the system lets it vary](../how-to/a-system.md#what-a-swarm-varies). It also chooses its size from the tables below. Options on the command line take precedence, and a real product whose size is part of its design keeps that size. The tables use these terms:
 
 | Faults | Meaning |
 |---|---|
-| scenario | One [scenario](../how-to/a-scenario.md), chosen at random in proportion to its \`swarmWeight\`. |
+| scenario | One [scenario](faults.md#multi-step-scenarios), chosen at random in proportion to its \`swarmWeight\`. Like a tour, it may take down a majority, unless the system needs one to recover. |
 | turn | One scenario. The scenarios take turns in proportion to their weights, beginning with the heaviest. |
 | mix | A random selection of the other faults, which may overlap. A fault's \`swarmWeight\` is the probability that it is included. |
 | tour | A few kinds of fault, one after another. The tests of a tour together inject every kind, and the first has the most basic kinds. |
-| light | A test with few operations, which runs beside other light tests. If its workload runs transactions, it is as large as test 1 and runs alone, because bugs in their isolation are races between operations. The same applies to \`counter\`, which needs many operations to outweigh those with an unknown outcome. |
+| light | A test with few operations, which runs beside other light tests. If its workload runs transactions, it has as many clients and operations as test 1, because bugs in their isolation are races between operations. The same applies to \`counter\`, which needs many operations to outweigh those with an unknown outcome. |
 
 ${orderTable(kit)}
 
