@@ -34,18 +34,13 @@ test('a large machine is measured too, because other programs may be using it', 
   expect(hasRoom(64, { ...usage, areLight: [HEAVY] }, HEAVY)).toBe(false);
 });
 
-test('a third test does not start if it would raise the load average to that of an overloaded machine', () => {
-  const usage = {
-    areLight: [LIGHT, LIGHT],
-    starting: 0,
-    processorsPerTest: 0.5,
-    usedBytes: GB,
-    freeBytes: 8 * GB,
-  };
-  expect([5, 6].map((loadPerProcessor) => hasRoom(2, { ...usage, loadPerProcessor }, LIGHT))).toEqual([
-    true,
-    false,
-  ]);
+test.each([
+  ['a third test may fill the cores while the load average is moderate', 5, 0.7, true],
+  ['it may not if the machine would then count as overloaded', 6, 0.7, false],
+  ['a load average that earlier tests have left behind does not keep the cores idle', 7, 0.45, true],
+])('%s', (_, loadPerProcessor, processorsPerTest, expected) => {
+  const usage = { areLight: [LIGHT, LIGHT], starting: 0, usedBytes: GB, freeBytes: 8 * GB };
+  expect(hasRoom(2, { ...usage, loadPerProcessor, processorsPerTest }, LIGHT)).toBe(expected);
 });
 
 test('a test does not start without memory for it', () => {

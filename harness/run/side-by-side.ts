@@ -11,6 +11,8 @@ import { idleShareMeter } from '../support/time-real.ts';
  * alone.
  */
 export const HEAVY_PROCESSORS = 4;
+/** The share of the cores that tests may use while the load average is high. */
+const CROWDED_SHARE = 0.85;
 /** The memory that must remain free, in bytes. */
 const SPARE_BYTES = 2 ** 30;
 /** How long the use of the cores is measured, in milliseconds. */
@@ -66,8 +68,10 @@ export function hasRoom(processors: number, usage: Usage, isNextLight: boolean):
   const { length } = areLight;
   if (length === 0) return true;
   if (usage.processorsPerTest === undefined && (length > 1 || !isNextLight)) return false;
-  // A server with many threads can make others wait long before the cores are fully used.
-  if (length > 1 && (loadPerProcessor * (length + 1)) / length >= OVERLOADED) return false;
+  // A server with many threads makes others wait long as soon as the cores are fully used, so some time must stay free.
+  // The load average alone cannot decide this, because it stays high for a minute after tests have ended.
+  const isCrowded = length > 1 && (loadPerProcessor * (length + 1)) / length >= OVERLOADED;
+  if (isCrowded && (length + 1) * processorsPerTest > CROWDED_SHARE * processors) return false;
   // A start keeps a core busy.
   if (starting >= (isNextLight ? processors : 1)) return false;
   const reserved = HEAVY_PROCESSORS * areLight.filter((one) => !one).length;
