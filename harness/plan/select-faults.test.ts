@@ -57,6 +57,9 @@ test.each(['all', 'swarm'])(
     const usual = await needsOf(keyword);
     expect(usual).toEqual(capabilities.difference(new Set(['upgrade'])));
     const leftOut = async (given: Given) => [...usual.difference(await needsOf(keyword, given))];
+    const others = await possible(keyword, { system: { intolerantOf: ['disk-full'] } });
+    const names = new Set(others.map(({ fault }) => fault.name));
+    expect([names.has('disk-full'), names.has('power-failure')]).toEqual([false, true]);
     expect(await leftOut({ system: { intolerantOf: ['pause'] } })).toEqual(['pause']);
     expect(await leftOut({ workloadIntolerantOf: ['clock'] })).toEqual(['clock']);
     const whyUnavailable = async (need: Capability) => (need === 'disk' ? 'no FUSE' : undefined);

@@ -13,14 +13,14 @@ export interface SupportedFaults {
 }
 
 /**
- * Determines which faults `--nemesis all` and `swarm` can use. `intolerantOf` lists the capabilities that the system or
+ * Determines which faults `--nemesis all` and `swarm` can use. `intolerantOf` lists the capabilities and faults that the system or
  * the workload does not tolerate.
  */
 export async function supportedFaults(
   faults: readonly Fault[],
   runtime: Pick<Runtime, 'name' | 'capabilities' | 'whyUnavailable'>,
   system: Pick<System, 'name' | 'fixedLeader' | SystemFeature>,
-  intolerantOf: readonly Capability[] = [],
+  intolerantOf: readonly string[] = [],
 ): Promise<SupportedFaults> {
   const whyUnavailable = new Map<Capability, string | undefined>();
   for (const need of new Set(faults.flatMap(({ needs }) => needs)))
@@ -33,7 +33,7 @@ export async function supportedFaults(
     if (fault.needs.includes('upgrade')) return 'needs a new version from --upgrade; request it by name';
     if (fault.forSimulation && runtime.name !== 'sim')
       return 'intended for the simulation; request it by name';
-    if (fault.needs.some((need) => intolerantOf.includes(need)))
+    if ([fault.name, ...fault.needs].some((one) => intolerantOf.includes(one)))
       return `${system.name} or its workload is not designed to tolerate it; request it by name`;
     const missing = (fault.needsFeatures ?? []).find((offer) => system[offer] === undefined);
     if (missing !== undefined) return `${system.name} does not define \`${missing}\``;

@@ -159,8 +159,9 @@ export default defineSystem({
   // Every message has a checksum, and a replica is meant to copy what it has lost from the others.
   toleratesDamagedFiles: true,
   files: ['jetstream/**/*.blk', 'jetstream/**/snapshots/*'],
-  // A server must be restarted after a disk write fails (nats-io/nats-server#7788).
-  intolerantOf: ['limit'],
+  // A server must be restarted after a disk write fails (nats-io/nats-server#7788). In the newest version, such a
+  // failure also violates the server's own assertions.
+  intolerantOf: ({ version }) => (version === '2.15.1' ? ['limit', 'disk-error', 'disk-full'] : ['limit']),
   workloads: {
     // The queue does not guarantee FIFO order. A client receives a message and acknowledges it later, so another client
     // may finish dequeuing the next message first.
