@@ -8,6 +8,7 @@ test.each([
   ['any test starts if none is running', 1, [], 5, HEAVY, true],
   ['light tests share two cores', 2, [LIGHT, LIGHT], 0.4, LIGHT, true],
   ['at least half of the next test must fit', 2, [LIGHT, LIGHT, LIGHT], 0.6, LIGHT, false],
+  ['among many tests, all of it must fit', 2, [LIGHT, LIGHT, LIGHT, LIGHT], 0.42, LIGHT, false],
   ['other programs count', 2, [LIGHT], 1.4, LIGHT, false],
   ['a heavy test waits for the light ones', 4, [LIGHT], 0.1, HEAVY, false],
   ['nothing joins a heavy test, even while it is idle', 4, [HEAVY], 0.1, LIGHT, false],

@@ -75,8 +75,9 @@ export function hasRoom(processors: number, usage: Usage, isNextLight: boolean):
   // A start keeps a core busy.
   if (starting >= (isNextLight ? processors : 1)) return false;
   const reserved = HEAVY_PROCESSORS * areLight.filter((one) => !one).length;
-  // The number of light tests that fit is rounded to the nearest whole number, because a slight delay does no harm.
-  const needed = isNextLight ? processorsPerTest / 2 : HEAVY_PROCESSORS;
+  // A slight delay does no harm, so half of a light test must fit. Among many tests, the errors of the estimate add up,
+  // and all of it must fit.
+  const needed = isNextLight ? processorsPerTest / (length < 2 * processors ? 2 : 1) : HEAVY_PROCESSORS;
   return (
     reserved + needed <= processors &&
     length * processorsPerTest + needed <= processors &&
