@@ -12,7 +12,7 @@ export const sendsRandomCommands = ({ options }: Settings): boolean =>
   (options['random-commands'] ?? 'none') !== 'none';
 
 /**
- * Returns the option for a SQL system. A swarm enables it unless the user asks for `list-append`. Such a swarm searches for
+ * Returns the option for a SQL system or MongoDB. A swarm enables it unless the user asks for `list-append`. Such a swarm searches for
  * anomalies of transactions and ends at its first violation, and in old versions the random statements would fail first.
  */
 export const randomStatementsOption = (about: string): SystemOption => ({

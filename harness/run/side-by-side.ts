@@ -68,15 +68,15 @@ export function hasRoom(processors: number, usage: Usage, isNextLight: boolean):
   const { length } = areLight;
   if (length === 0) return true;
   if (usage.processorsPerTest === undefined && (length > 1 || !isNextLight)) return false;
-  // A server with many threads makes others wait long as soon as the cores are fully used, so some time must stay free.
+  // Servers with many threads delay each other greatly once the cores are saturated, so some CPU time must stay free.
   // The load average alone cannot decide this, because it stays high for a minute after tests have ended.
   const isCrowded = length > 1 && (loadPerProcessor * (length + 1)) / length >= OVERLOADED;
   if (isCrowded && (length + 1) * processorsPerTest > CROWDED_SHARE * processors) return false;
   // A start keeps a core busy.
   if (starting >= (isNextLight ? processors : 1)) return false;
   const reserved = HEAVY_PROCESSORS * areLight.filter((one) => !one).length;
-  // A slight delay does no harm, so half of a light test must fit. Among many tests, the errors of the estimate add up,
-  // and all of it must fit.
+  // A slight delay does no harm, so a light test may start if half of its expected CPU time is free. With many tests, the
+  // errors of the estimate add up, so all of that time must be free.
   const needed = isNextLight ? processorsPerTest / (length < 2 * processors ? 2 : 1) : HEAVY_PROCESSORS;
   return (
     reserved + needed <= processors &&

@@ -8,12 +8,12 @@ const COMPACTION_TIMEOUT_MS = 8000;
 /** The timeout for a leadership transfer. */
 const TRANSFER_TIMEOUT_MS = 3000;
 
-const amidChanges = (operation: AdminOperation): AdminOperation =>
+const amidOtherWrites = (operation: AdminOperation): AdminOperation =>
   ballast.around(amidRandomCommands(operation));
 
 /** The maintenance commands that an operator would run with `etcdctl`. */
 export const admin: Readonly<Record<string, AdminOperation>> = {
-  compact: amidChanges({
+  compact: amidOtherWrites({
     about: 'compact the key-value store: discard all revisions before the current one',
     async run(at, context) {
       const { header } = await requestOnce<EtcdResponse>(at, context, 'kv/range', { key: encode('ready') });
@@ -31,7 +31,7 @@ export const admin: Readonly<Record<string, AdminOperation>> = {
       return `${at.name} has discarded all revisions up to ${revision - 1}`;
     },
   }),
-  defragment: amidChanges({
+  defragment: amidOtherWrites({
     about: 'defragment a member’s database file; the member does not respond meanwhile',
     async run(at, context) {
       const before = await databaseFile(at, context);
@@ -42,7 +42,7 @@ export const admin: Readonly<Record<string, AdminOperation>> = {
       return `${at.name} has replaced its database file: ${before.bytes} bytes before, ${after.bytes} after`;
     },
   }),
-  snapshot: amidChanges({
+  snapshot: amidOtherWrites({
     about: 'download a snapshot of a member’s database, as a backup does',
     async run(at, { signal }) {
       const chunks = (await requestLines(at, 'maintenance/snapshot', {}, signal)).map(

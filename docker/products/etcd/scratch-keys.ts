@@ -85,7 +85,7 @@ export class ScratchKeys {
     this.#apply(link, operation, await this.#sendOnce(link, PATHS[kind] as string, body));
   }
 
-  /** Makes a change that a counter key lets take effect only once, so that {@link settle} can repeat it after an error. */
+  /** Makes a change that {@link settle} can repeat after an error. A counter key ensures that it takes effect only once. */
   async changeRepeatably(link: Link): Promise<void> {
     const { key } = this.all;
     this.#pending ??= {

@@ -66,6 +66,7 @@ export default defineSystem({
     session.close();
     // MariaDB does not sync the definition of partitions, so the first power failure would otherwise destroy the table.
     for (const node of settings.options['partitions'] === 'hash' ? nodes : []) {
+      // This read waits until the server has applied the statements above.
       const own = await connectTo(GALERA, node, { options: {} }, signal);
       await own.query('SELECT * FROM ballast_versions', [], signal).finally(() => own.close());
       await node.exec?.(['find', 'database', '-name', '*.par', '-exec', 'sync', '{}', '+'], signal);
