@@ -252,8 +252,11 @@ export class Nemesis {
     );
   }
 
-  /** Kills a node after the fault schedule has ended, and returns a function that restarts it. */
-  async takeDown(node: Node): Promise<() => Promise<void>> {
+  /**
+   * Kills a node after the fault schedule has ended, and returns a function that restarts it. If the node does not
+   * become ready again, that function resolves with the reason.
+   */
+  async takeDown(node: Node): Promise<() => Promise<string | undefined>> {
     const { time, restart, journal } = this.#request;
     const since = time.now();
     const number = ++this.#lastNumber;
@@ -276,7 +279,11 @@ export class Nemesis {
         durationMs: 0,
       };
       const active = await this.#recordInjection(scheduled, injection, outage, since);
-      return async () => active && (await this.#heal(active));
+      return async () => {
+        if (!active) return undefined;
+        await this.#heal(active);
+        return this.#stack.includes(active) ? active.failure : undefined;
+      };
     } finally {
       this.#injecting--;
     }

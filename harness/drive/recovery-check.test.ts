@@ -24,6 +24,8 @@ interface Given {
    * currently down.
    */
   readonly serves?: (now: { seconds: number; killed: readonly string[]; down?: string }) => boolean;
+  /** A node that does not become ready after it has been killed. */
+  readonly lost?: string;
   readonly runtime?: 'sim' | 'local';
   readonly outages?: boolean;
   readonly nodes?: readonly string[];
@@ -48,7 +50,7 @@ async function checked(given: Given) {
     takeDown: async ({ name }: Node) => {
       killed.push(name);
       nemesis.downNodes = [{ node: name, since: time.now() }];
-      return async () => void (nemesis.downNodes = []);
+      return async () => (name === given.lost ? 'not ready' : void (nemesis.downNodes = []));
     },
   };
   const runLoad: RecoveryCheckRequest['runLoad'] = async (_, source) => {
@@ -68,7 +70,7 @@ async function checked(given: Given) {
     system: {},
     workload: {},
     faults: [],
-    cluster: { nodes: nodes.map((name) => ({ name })) },
+    cluster: { nodes: nodes.map((name) => ({ name, state: async () => 'running' })) },
     traits: traitsOf(runtime, {}),
     // We poll less often than a real run does, to make the tests faster.
     time: { ...time, sleep: (ms: number) => time.sleep(Math.max(ms, 500)) },
@@ -185,4 +187,34 @@ test.each<readonly [string, Given, string, string]>([
   ],
 ])('a cluster is silent without n2, and %s', async (_, given, found, killed) => {
   expect(await checked({ outages: true, ...given })).toEqual({ found, killed });
+});
+
+test.each([
+  ['n1', 'n1'],
+  ['n3', 'n1 n2 n3'],
+])('if %s does not come back, that is reported and no other node is killed', async (lost, killed) => {
+  expect(await checked({ outages: true, serves: () => true, lost })).toEqual({
+    found: 'no recovery',
+    killed,
+  });
+});
+
+test.each(['signal', 'endOfLoad'])(
+  'a cluster that always needs n2 is not accused, whenever `%s` ends the check',
+  async (name) => {
+    for (let kills = 1; kills <= 7; kills++) {
+      const end = new AbortController();
+      const serves: Given['serves'] = ({ down, killed }) => {
+        if (killed.length >= kills) end.abort();
+        return down !== 'n2';
+      };
+      const { found, killed } = await checked({ outages: true, serves, request: { [name]: end.signal } });
+      expect([found, killed.split(' ').length]).toEqual(['', kills]);
+    }
+  },
+);
+
+test('a cluster that always needs n2 is not accused, whenever the workload runs out of operations', async () => {
+  for (let loadSeconds = 5; loadSeconds < 70; loadSeconds += 5)
+    expect((await checked({ outages: true, serves: needsN2(9), loadSeconds })).found).toBe('');
 });

@@ -81,7 +81,7 @@ export interface RecoveryCheckRequest extends DriveRequest {
  * - At least one write must succeed, unless the system is an application, which may have sold out.
  * - If {@link Plan.outages} is set, each node is killed once, and the other nodes must acknowledge a write without it.
  *   A node that appears to work may have stopped taking part in elections or replication, which becomes visible only
- *   when another node is missing.
+ *   when another node is missing. The killed node must then become ready again.
  * - Everything that worked before must work again ({@link WorkingOperations}). Otherwise the run is undecided. An
  *   application, or a system that is slow or has a rate limit, gets a second chance under a gentle load.
  * - Errors must stop. The load goes on until they do, or until the faults no longer explain them.
@@ -109,6 +109,8 @@ export class RecoveryCheck {
   #isShrunk = false;
   /** True if the workload has no more operations. */
   #exhausted = false;
+  /** True if a node did not come back after an outage, so that the next one might cost the majority. */
+  #hasLostNode = false;
   /** True if a client program failed or hung during a period in which no write succeeded. */
   #mayBeClient = false;
 
@@ -269,11 +271,16 @@ export class RecoveryCheck {
   async #until(holds: () => boolean, seconds = Infinity): Promise<boolean> {
     const { time, signal } = this.#request;
     const end = time.now() + seconds * 1e9;
-    while (!signal.aborted && !this.#exhausted) {
+    while (this.#canGoOn) {
       if (holds() || time.now() >= end) return true;
       await time.sleep(pollMs, signal).catch(() => {});
     }
     return false;
+  }
+
+  get #canGoOn(): boolean {
+    const { signal, endOfLoad } = this.#request;
+    return !signal.aborted && !endOfLoad?.aborted && !this.#exhausted && !this.#hasLostNode;
   }
 
   get #healedAt(): number {
@@ -434,7 +441,7 @@ export class RecoveryCheck {
         : (await this.#restartAll(), await this.#servesWithout(node, seconds))
           ? 'but resumed after all nodes had been restarted'
           : undefined;
-    if (how !== undefined)
+    if (how !== undefined && this.#canGoOn)
       this.#annotate(
         'lasting damage',
         `after all faults were healed, the other nodes acknowledged no write for ${seconds} s while ${node.name} was down, ${how}`,
@@ -444,26 +451,34 @@ export class RecoveryCheck {
 
   /**
    * Kills a node, waits for the other nodes to acknowledge a write, and then restarts it. Returns whether the write was
-   * acknowledged in time.
+   * acknowledged in time. If the check cannot go on, the system gets the benefit of the doubt.
    */
   async #servesWithout(node: Node, seconds: number): Promise<boolean> {
-    const { nemesis, signal, time } = this.#request;
-    if (signal.aborted) return true;
-    const restart = await nemesis.takeDown(node);
-    const serves = await this.#acknowledgesWrite(seconds);
-    await restart();
-    await time.sleep(catchUpMs, signal).catch(() => {});
+    let serves = true;
+    await this.#withOutage(node, async () => (serves = await this.#acknowledgesWrite(seconds)));
     return serves;
   }
 
   /** Restarts all nodes. They are restarted one at a time, because some systems keep their data only in memory. */
   async #restartAll(): Promise<void> {
-    const { nemesis, cluster, signal, time } = this.#request;
-    for (const node of cluster.nodes) {
-      const restart = await nemesis.takeDown(node);
-      await restart();
-      await time.sleep(catchUpMs, signal).catch(() => {});
-    }
+    for (const node of this.#request.cluster.nodes) await this.#withOutage(node);
+  }
+
+  /** Kills a node, waits for `meanwhile`, and restarts the node. It does nothing if the check cannot go on. */
+  async #withOutage(node: Node, meanwhile?: () => Promise<unknown>): Promise<void> {
+    const { nemesis, signal, time } = this.#request;
+    if (!this.#canGoOn) return;
+    const restart = await nemesis.takeDown(node);
+    await meanwhile?.();
+    const failure = await restart();
+    if (failure === undefined || signal.aborted) return await time.sleep(catchUpMs, signal).catch(() => {});
+    this.#hasLostNode = true;
+    const what = `${node.name} did not come back after a planned kill (${failure})`;
+    // A lost machine says nothing about the system.
+    await node.state().then(
+      () => this.recordFailure(what),
+      () => this.#doubt(what),
+    );
   }
 
   /** Extends a time limit if the system has slow elections or the machine is busy. */

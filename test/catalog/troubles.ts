@@ -158,6 +158,13 @@ export const TROUBLES: readonly Trouble[] = [
     /did not succeed at n3/,
     'After a restart, one node refuses everything for good.',
   ),
+  {
+    name: 'restarts-only-once',
+    about: 'A node survives its first restart, but cannot start again when `--outages` has killed it.',
+    options: OUTAGES,
+    verdict: 'violation',
+    says: /did not come back/,
+  },
   doubts(
     'stuck-until-restart',
     OUTAGES,

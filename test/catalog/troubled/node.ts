@@ -35,6 +35,7 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
     const first = [id, ...peers].toSorted()[0] as string;
     const starts = disk.list<number>('starts');
     const wasRestarted = starts.items.length > 0;
+    if (trouble === 'restarts-only-once' && starts.items.length > 1) throw new Error('the lock file exists');
     starts.push(clock.wall());
     const upMs = (): number => clock.wall() - (starts.items.at(-1) as number);
     const isUnlucky = trouble === 'rare-damage' && id === first && !wasRestarted && random.below(5) === 0;
