@@ -25,6 +25,7 @@
  */
 #define MAX_PAGES 65536
 #define BUCKETS 4096
+#define MIN_SLOTS 16
 /* The maximum number of holes that are tracked per file. Any additional holes are counted as allocated blocks. */
 #define MAX_HOLES 16
 
@@ -102,13 +103,13 @@ struct file *file_open(int fd, bool of_node) {
         if (own < 0) own = open(path, O_RDONLY | O_CLOEXEC);
         if (own < 0) return NULL;
         file = allocate(1, sizeof *file);
-        *file = (struct file){.inode = about.st_ino, .fd = own, .size = about.st_size, .durable = about.st_size, .slots = 16};
+        *file = (struct file){.inode = about.st_ino, .fd = own, .size = about.st_size, .durable = about.st_size};
         file->visible = about.st_size;
         file->allocated = round_up(about.st_size);
         file->of_node = of_node;
         file->modified = about.st_mtim;
         total_files++;
-        file->slot = allocate(file->slots, sizeof *file->slot);
+        file->slot = allocate(file->slots = MIN_SLOTS, sizeof *file->slot);
         file->next = files[file->inode % BUCKETS];
         files[file->inode % BUCKETS] = file;
     }
@@ -128,6 +129,8 @@ static void discard_pages(struct file *file, int kinds, off_t from) {
                 file->pages--;
                 total_pages--;
             } else at = &page->next;
+    /* Every sync scans the table, so it must not stay large after a program has filled a new log with zeros. */
+    if (file->pages == 0) file->slots = MIN_SLOTS;
 }
 
 /*
@@ -311,7 +314,9 @@ ssize_t file_write(struct file *file, const char *from, size_t size, off_t at) {
 static int write_page(struct file *file, const struct page *page) {
     off_t at = page->number * PAGE;
     if (at >= file->size) return 0;
-    int error = write_below(file->fd, page->data, min(PAGE, file->size - at), at);
+    off_t size = min(PAGE, file->size - at);
+    int error = write_below(file->fd, page->data, size, at);
+    if (!error && at + size > file->durable) file->durable = at + size;
     return error;
 }
 
@@ -369,10 +374,8 @@ static void crash(struct file *file, double keep, bool truncations, long *lost, 
     if (truncations || keep > 0) commit_truncation(file);
     for (long i = 0; i < file->slots; i++)
         for (struct page *page = file->slot[i]; page; page = page->next) {
-            off_t end = (page->number + 1) * PAGE;
             bool survives = keep > 0 && !page->unwritten && drand48() < keep && write_page(file, page) == 0;
             ++*(survives ? kept : lost);
-            if (survives && end > file->durable) file->durable = end < file->size ? end : file->size;
         }
     discard_pages(file, DIRTY | UNWRITTEN, 0);
     /* When a truncation is undone, the file gets its blocks back. */
