@@ -3,6 +3,7 @@ import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, fsyncSync, ftruncateSync, mkdirSync, openSync, readdirSync } from 'node:fs';
 import {
+  chmodSync,
   existsSync,
   fchmodSync,
   fstatSync,
@@ -28,6 +29,7 @@ import { diskDataIn, mountDisk } from '../../provision/disk.ts';
 import { localRuntime } from '../../provision/local/local.ts';
 import { thisMachine } from '../../provision/local/this-machine.ts';
 import type { AgentProcess } from '../agent.ts';
+import { buildNativeProgram, labfs as labfsProgram } from '../native/build.ts';
 import { unlessInside } from '../../provision/local/testing/test-environment.ts';
 import { testFolder } from '../../support/testing/test-folder.ts';
 
@@ -445,6 +447,55 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
     await expect(file.read({ position: 0 })).rejects.toThrow('EIO');
     await labfs.agent.request('set-fault', 'read', '-', 0, 0);
     unlinkSync(path);
+  });
+
+  test('many slow syncs do not delay a read', async () => {
+    const path = join(diskDataIn(folders), 'busy');
+    writeFileSync(path, 'data');
+    const restore = await disk.slowSyncs?.(60_000);
+    const children = Array.from({ length: 30 }, (_, i) =>
+      startSyncing(syncingPrograms.fsync.replace('+<', '>'), `${path}${i}`),
+    );
+    const ended = Promise.all(children.map((child) => once(child, 'exit')));
+    const read = Promise.all(children.map(({ stdout }) => once(stdout, 'data'))).then(() =>
+      readFile(path, 'utf8'),
+    );
+    const text = await Promise.race([read, sleep(10_000, 'blocked', { ref: false })]);
+    await restore?.();
+    await ended;
+    expect(text).toBe('data');
+  });
+
+  test('a file that cannot be created for lack of descriptors leaves no name', async () => {
+    const [from, to] = [join(scratch, 'limited-below'), join(scratch, 'limited')];
+    for (const folder of [from, to]) mkdirSync(folder);
+    const program = await buildNativeProgram(labfsProgram);
+    const child = spawn('sh', ['-c', 'ulimit -n 20; exec "$0" "$@"', program, from, to]);
+    child.stdin.write('1 mark-durable\n');
+    await once(child.stdout, 'data');
+    const fds: number[] = [];
+    const outcome = outcomeOf(() => {
+      while (fds.length < 20) fds.push(openSync(join(to, `${fds.length}`), 'wx'));
+    });
+    for (const fd of fds) closeSync(fd);
+    child.stdin.end();
+    await once(child, 'exit');
+    expect(outcome).toBe('EMFILE');
+    expect(paths(from)).toHaveLength(fds.length);
+  });
+
+  test.for([
+    ['its creator', 0o777, 1],
+    ['a setgid directory', 0o2777, 0],
+  ] as const)('a new file gets the group of %s', ([, mode, gid], { skip }) => {
+    const user = { uid: 1, gid: 1 };
+    skip(spawnSync('true', user).status !== 0, 'this namespace has only one user');
+    const cwd = join(mountpoint, 'shared');
+    mkdirSync(cwd);
+    chmodSync(cwd, mode);
+    execFileSync('sh', ['-c', 'mkdir inner && touch inner/file'], { cwd, ...user });
+    expect(statSync(join(cwd, 'inner', 'file'))).toMatchObject({ uid: 1, gid });
+    rmSync(cwd, { recursive: true });
   });
 
   test('a long directory is listed completely', () => {

@@ -7,7 +7,7 @@
  * It uses the low-level interface of libfuse. The high-level one identifies files by their paths, so it cannot serve an
  * open file that has been removed, and it presents hard links as different files.
  */
-#define FUSE_USE_VERSION 31
+#define FUSE_USE_VERSION 312
 #include "labfs.h"
 
 #include <dirent.h>
@@ -169,6 +169,13 @@ static void fs_readlink(fuse_req_t request, fuse_ino_t id) {
     close(fd);
 }
 
+/* Returns true if new files inherit the group of this directory. The caller must hold the lock. */
+static bool is_setgid(fuse_ino_t folder) {
+    char path[PATH_MAX];
+    struct stat about;
+    return inode_path(inode_of(folder), ".", path) == 0 && fstatat(below, path, &about, 0) == 0 && about.st_mode & S_ISGID;
+}
+
 /*
  * Creates a file of the type in `mode`, and gives it to the user who made the request. The chown is skipped if that user
  * already owns the file, because chown could fail in a user namespace that has no other user. `target` is the content of
@@ -188,7 +195,7 @@ static int create(fuse_req_t request, fuse_ino_t parent, const char *name, mode_
                                        : mknodat(below, path, mode, device));
     if (!error) name_created(path);
     if (!error && (caller->uid != geteuid() || caller->gid != getegid()))
-        error = status(fchownat(below, path, caller->uid, caller->gid, AT_SYMLINK_NOFOLLOW));
+        error = status(fchownat(below, path, caller->uid, is_setgid(parent) ? (gid_t)-1 : caller->gid, AT_SYMLINK_NOFOLLOW));
     if (!error) error = look_up(parent, name, true, entry);
     unlock();
     return error;
@@ -313,7 +320,13 @@ static void fs_open(fuse_req_t request, fuse_ino_t id, struct fuse_file_info *in
 static void fs_create(fuse_req_t request, fuse_ino_t parent, const char *name, mode_t mode, struct fuse_file_info *info) {
     struct fuse_entry_param entry;
     int error = create(request, parent, name, S_IFREG | mode, 0, NULL, &entry);
-    if (!error) error = open_handle(entry.ino, info);
+    if (!error && (error = open_handle(entry.ino, info))) {
+        char path[PATH_MAX];
+        lock();
+        if (inode_path(inode_of(parent), name, path) == 0) name_remove(path);
+        inode_forget(inode_of(entry.ino), 1);
+        unlock();
+    }
     if (error) reply(request, error);
     else fuse_reply_create(request, &entry, info);
 }
@@ -522,7 +535,14 @@ int main(int count, char **words) {
     if (!session || fuse_session_mount(session, words[2]) != 0) return 1;
     pthread_t reader;
     if (pthread_create(&reader, NULL, read_requests, NULL) != 0) return 1;
-    int result = fuse_session_loop_mt(session, 0);
+    /* Each delayed request occupies a thread. Since version 3.12, libfuse starts at most ten by default. */
+#if FUSE_VERSION >= 312
+    struct fuse_loop_config *threads = fuse_loop_cfg_create();
+    fuse_loop_cfg_set_max_threads(threads, 1000);
+#else
+    struct fuse_loop_config *threads = &(struct fuse_loop_config){.max_idle_threads = 10};
+#endif
+    int result = fuse_session_loop_mt(session, threads);
     fuse_session_unmount(session);
     return result != 0;
 }
