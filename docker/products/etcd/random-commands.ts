@@ -9,7 +9,7 @@ import {
   Violation,
 } from 'labrys';
 import { ignoreUnlessViolation } from '../ballast.ts';
-import { sendsRandomCommands, wrongResult } from '../random-commands.ts';
+import { PerCluster, sendsRandomCommands, wrongResult } from '../random-commands.ts';
 import { connectTo, decode, encode } from './api.ts';
 import type { Event, Watch } from './model.ts';
 import { ignoring, type Link, type Reply, requireSame, ScratchKeys } from './scratch-keys.ts';
@@ -64,8 +64,7 @@ function linkTo(node: Node, { time, signal }: SystemContext, timeoutMs: number):
   };
 }
 
-/** The scratch keys of each cluster, keyed by the address of each of its nodes. */
-const scratchAt = new Map<string, { keys?: ScratchKeys; isBusy?: boolean; violation?: Violation }>();
+const scratches = new PerCluster<{ keys?: ScratchKeys; isBusy?: boolean; violation?: Violation }>();
 
 /** Gives `act` the exclusive use of the scratch keys. After a violation, every call throws that violation. */
 async function withScratchKeys(
@@ -74,7 +73,7 @@ async function withScratchKeys(
   timeoutMs: number,
   act: (keys: ScratchKeys, anyLink: () => Link, links: readonly Link[]) => Promise<void>,
 ): Promise<void> {
-  const scratch = scratchAt.get((nodes[0] as Node).address('client'));
+  const scratch = scratches.get(nodes[0] as Node);
   if (scratch === undefined || !sendsRandomCommands(context.settings)) return;
   if (scratch.violation) throw scratch.violation;
   if (scratch.isBusy) throw new Error('the scratch keys are in use');
@@ -97,8 +96,7 @@ async function withScratchKeys(
 
 /** Creates keys and leases that have to survive the faults. A wrong result is reported by the next check. */
 export async function createScratchKeys(nodes: readonly Node[], context: SystemContext): Promise<void> {
-  const scratch = {};
-  for (const node of nodes) scratchAt.set(node.address('client'), scratch);
+  scratches.setFor(nodes, {});
   await withScratchKeys(nodes, context, REQUEST_MS, async (keys, anyLink) => {
     for (let i = 0; i < 40; i++) await keys.change(anyLink());
   }).catch(() => {});

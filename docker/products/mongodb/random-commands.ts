@@ -5,7 +5,7 @@
 import { type AdminOperation, type Node, seeded, type SystemContext } from 'labrys';
 import { checksumOf, requireAgreement } from '../agreement.ts';
 import { ignoreUnlessViolation } from '../ballast.ts';
-import { sendsRandomCommands } from '../random-commands.ts';
+import { PerCluster, sendsRandomCommands } from '../random-commands.ts';
 import { type Db, type Document, helloOf, withClient } from './connection.ts';
 import { read, SCRATCH, ScratchCollection } from './scratch-collection.ts';
 import { MAINTENANCE_TIMEOUT_MS, version } from './server.ts';
@@ -28,7 +28,7 @@ interface Scratch {
   readonly sessions: Document[];
 }
 
-const scratches = new WeakMap<Node, Scratch>();
+const scratches = new PerCluster<Scratch>();
 
 /** Starts the first round, if the option is enabled. For a sharded cluster, `servers` contains only the router. */
 export function startRandomCommands(
@@ -39,8 +39,7 @@ export function startRandomCommands(
 ): void {
   if (!sendsRandomCommands(context.settings)) return;
   const scratch = { servers, shards, rounds: [], finished: new Map(), sessions: [] };
-  for (const node of nodes) scratches.set(node, scratch);
-  startRound(scratch, context);
+  startRound(scratches.setFor(nodes, scratch), context);
 }
 
 /** Makes a round run during a maintenance command. */

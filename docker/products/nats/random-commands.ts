@@ -1,6 +1,6 @@
 /** Removes messages from scratch streams in many ways, and requires every way of reading them to agree with a model. */
 import { type Node, type Random, seeded, type SystemContext, type SystemOption } from 'labrys';
-import { wrongResult } from '../random-commands.ts';
+import { PerCluster, wrongResult } from '../random-commands.ts';
 import { checksumOf } from '../agreement.ts';
 import { eventually } from '../http-api.ts';
 import { type NatsClient, withClient, type ConsumerConfig, type StoredMsg } from './connection.ts';
@@ -20,9 +20,8 @@ const SEARCH_NS = 4e9;
 /** For how many seconds some read must keep being wrong. Consumers and their acknowledgments may lag briefly. */
 const LASTING_SECONDS = 5;
 
-/** The scratch streams of each cluster, keyed by the address of each of its nodes. */
-const streamsAt = new Map<string, readonly ScratchStream[]>();
-const streamsOf = (node: Node): readonly ScratchStream[] => streamsAt.get(node.address('client')) ?? [];
+const scratches = new PerCluster<ScratchStream[]>();
+const streamsOf = (node: Node): readonly ScratchStream[] => scratches.get(node) ?? [];
 
 /** Creates and fills the scratch streams, whose files then have to survive the test's faults. */
 export async function createScratchStreams(
@@ -31,8 +30,7 @@ export async function createScratchStreams(
   context: SystemContext,
 ): Promise<void> {
   const { 'random-commands': retention = 'none', compression } = context.settings.options;
-  const streams: ScratchStream[] = [];
-  for (const node of nodes) streamsAt.set(node.address('client'), streams);
+  const streams = scratches.setFor(nodes, []);
   if (retention === 'none') return;
   const create = async (perSubject: number): Promise<void> => {
     const stream = new ScratchStream(retention as ScratchStream['retention'], seeded(context.time.now()));
