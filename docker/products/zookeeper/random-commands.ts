@@ -7,8 +7,7 @@ import {
   type SystemOption,
   Violation,
 } from 'labrys';
-import { ignoreUnlessViolation } from '../ballast.ts';
-import { sendsRandomCommands, wrongResult } from '../random-commands.ts';
+import { PerCluster, sendsRandomCommands, wrongResult } from '../random-commands.ts';
 import { setData } from './requests.ts';
 import { ScratchTree } from './scratch-tree.ts';
 import { INCONSISTENT, Session } from './session.ts';
@@ -24,9 +23,9 @@ export const randomCommandsOption: SystemOption = {
 const SEARCH_NS = 1e9;
 const SESSION_MS = 10_000;
 
-/** The trees that are idle and whose models are certain, keyed by the address of each node of their cluster. */
-const treesAt = new Map<string, ScratchTree[]>();
-const treesOf = (node: Node): ScratchTree[] => treesAt.get(node.address('client')) ?? [];
+/** The trees that are idle and whose models are certain, and any wrong result of the setup. */
+const scratches = new PerCluster<{ readonly trees: ScratchTree[]; violation?: Violation }>();
+const treesOf = (node: Node): ScratchTree[] => scratches.get(node)?.trees ?? [];
 
 /**
  * Checks and changes the tree that has been idle longest, or a new one. The server cannot be behind the model, because
@@ -57,12 +56,12 @@ async function visit(node: Node, changes: number, context: SystemContext): Promi
   }
 }
 
-/** Creates trees that have to survive the faults. A failure only leaves fewer of them. */
+/** Creates trees that have to survive the faults. An error leaves fewer of them, and the final check reports a wrong result. */
 export async function createScratchTrees(nodes: readonly Node[], context: SystemContext): Promise<void> {
-  const trees: ScratchTree[] = [];
-  for (const node of nodes) treesAt.set(node.address('client'), trees);
-  if (sendsRandomCommands(context.settings))
-    await Promise.all(nodes.map((node) => visit(node, 20, context).catch(ignoreUnlessViolation)));
+  if (!sendsRandomCommands(context.settings)) return;
+  const scratch = scratches.setFor(nodes, { trees: [] });
+  for (const result of await Promise.allSettled(nodes.map((node) => visit(node, 20, context))))
+    if (result.status === 'rejected' && result.reason instanceof Violation) scratch.violation = result.reason;
 }
 
 export const changeScratchTree: AdminOperation = {
@@ -77,6 +76,8 @@ export const changeScratchTree: AdminOperation = {
 /** Checks what the faults have left of each tree on each server, and then sends more commands. */
 export async function checkScratchTrees(nodes: readonly Node[], context: SystemContext): Promise<void> {
   if (!sendsRandomCommands(context.settings)) return;
+  const violation = scratches.get(nodes[0] as Node)?.violation;
+  if (violation) throw violation;
   for (const node of nodes)
     for (let left = treesOf(node).length; left > 0; left--) await visit(node, 0, context);
   for (let i = 0, end = context.time.now() + SEARCH_NS; context.time.now() < end; i++)

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { NotApplied, type Runtime } from '../../../../harness/index.ts';
+import { NotApplied, type Runtime, Violation } from '../../../../harness/index.ts';
 import counter from '../../../../workloads/counter.ts';
 import queue from '../../../../workloads/queue.ts';
 import register from '../../../../workloads/register.ts';
@@ -48,12 +48,20 @@ export function zookeeperConformance(runtime: Runtime, { thorough }: { readonly 
     await createScratchTrees(zookeeper.nodes, context);
     await checkScratchTrees(zookeeper.nodes, context);
     const session = await Session.open(zookeeper.node('n1').address('client'), 10_000);
-    for (const name of await getChildren(session, '/', context.signal))
-      if (name.startsWith('scratch-')) await setData(session, `/${name}`, 'stray', -1, context.signal);
-    session.close();
+    const damage = async (): Promise<void> => {
+      for (const name of await getChildren(session, '/', context.signal))
+        if (name.startsWith('scratch-')) await setData(session, `/${name}`, 'stray', -1, context.signal);
+    };
+    await damage();
     await expect(checkScratchTrees(zookeeper.nodes, context)).rejects.toThrow(
       /at n1, reading gives .*"stray"/,
     );
+    // A wrong result during the setup does not fail the setup, and is reported by the check.
+    const setup = createScratchTrees(zookeeper.nodes, context).then(() => true);
+    while (!(await Promise.race([setup, damage()])));
+    await damage();
+    session.close();
+    await expect(checkScratchTrees(zookeeper.nodes, context)).rejects.toThrow(Violation);
   });
 
   test('each data type works through several nodes', async () => {
