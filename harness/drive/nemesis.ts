@@ -7,6 +7,7 @@ import {
   type FaultContext,
   type Features,
   type Injection,
+  isMaintenance,
   isScenario,
   roleIn,
   type ScenarioContext,
@@ -458,7 +459,7 @@ export class Nemesis {
   #waitsForLateExits(): boolean {
     const { faults, plan } = this.#request;
     return (
-      faults.some(isScenario) ||
+      faults.some((fault) => isScenario(fault) && !isMaintenance(fault)) ||
       plan.faults.some((one) => keepsMajority(plan, one) || APPLICATION_VARIANTS.includes(one.variant))
     );
   }

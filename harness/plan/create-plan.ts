@@ -26,7 +26,6 @@ import { scheduleFaults, scheduleInTurn, type PossibleFault } from './fault-sche
  */
 const defaults = {
   clients: 20,
-  rate: 300,
   finalSeconds: 20,
   deadlineMs: 3000,
   intervalMs: 2000,
@@ -35,6 +34,8 @@ const defaults = {
 } as const;
 
 export const defaultNodes = 3;
+/** The default rate, in operations per second. */
+export const defaultRate = 300;
 
 /**
  * Creates the plan of a run. This is a pure function, so the same request with the same seed always produces the same
@@ -54,7 +55,7 @@ export function createPlan(request: PlanRequest): Plan {
   const faults = availability === undefined ? request.faults : request.faults.map(betweenNodes);
   const {
     nodes = system.size ?? defaultNodes,
-    rate = system.rate ?? defaults.rate,
+    rate = system.rate ?? defaultRate,
     time: ms = TIME_MS.test,
   } = request;
   const random = seeded(request.seed).fork('plan');

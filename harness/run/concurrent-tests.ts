@@ -69,7 +69,7 @@ export class ConcurrentTests implements AsyncDisposable {
         await anyEnded;
         continue;
       }
-      if (this.#hasRoom(place.isLight)) break;
+      if (this.#hasRoom(place.reserves)) break;
       // A test that is starting uses either much more or much less than it will later.
       const isTypical = this.#starting === 0;
       const busyProcessors = await Promise.race([measureBusyProcessors(), anyEnded]);
@@ -84,17 +84,17 @@ export class ConcurrentTests implements AsyncDisposable {
     return this.#running.filter(({ starting }) => !starting.disposed).length;
   }
 
-  #hasRoom(isNextLight: boolean): boolean {
+  #hasRoom(reserves: number): boolean {
     const freeBytes = process.availableMemory();
     const usage = {
-      areLight: this.#running.map(({ place }) => place?.isLight === true),
+      reserved: this.#running.map(({ place }) => place?.reserves ?? Infinity),
       starting: this.#starting,
       processorsPerTest: this.#expectedUse.perTest,
       loadPerProcessor: (loadavg()[0] ?? 0) / cpus().length,
       freeBytes,
       usedBytes: this.#freeBytes - freeBytes,
     };
-    return hasRoom(this.#processors, usage, isNextLight);
+    return hasRoom(this.#processors, usage, reserves);
   }
 
   /** Starts a test. `onEnd` is not called if the test is discarded. */

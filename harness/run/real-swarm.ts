@@ -1,9 +1,9 @@
 /** Runs the tests of a swarm on real nodes, side by side as far as the machine has room. */
 import { rmSync } from 'node:fs';
+import { isMaintenance } from '../fault.ts';
 import { readHistory } from '../judge/read-history.ts';
 import { reproduceCommand, type Test } from '../plan/command-line.ts';
 import { prepare } from '../plan/prepare.ts';
-import { isMaintenance } from '../plan/swarm/draw-faults.ts';
 import { recordedOf } from '../plan/swarm/outcome.ts';
 import type { TestOptions } from '../plan/test-options.ts';
 import { registerRun } from '../provision/run-registry.ts';
@@ -15,7 +15,7 @@ import { checkRun, workloadOf, type Judged } from './check-run.ts';
 import { ResultFiles } from './folder-store.ts';
 import { ConcurrentTests, MOST_UNSTARTED } from './concurrent-tests.ts';
 import type { Observer, Run } from './run-test.ts';
-import { hasLightLoad, inStartingOrder, type Place, runsOnThisMachine } from './side-by-side.ts';
+import { inStartingOrder, type Place, placeOf } from './side-by-side.ts';
 import type { FinishedPart, RealSwarmOptions } from './swarm-part.ts';
 import { NO_TESTS, whyNoVerdict, withTest } from './swarm-totals.ts';
 
@@ -107,7 +107,7 @@ async function runTests(
     if (processors <= 1) return { place: undefined, isQuiet: false };
     const { plan, faults } = await prepare(system, options);
     return {
-      place: runsOnThisMachine(plan) ? { isLight: hasLightLoad(plan) } : undefined,
+      place: placeOf(plan),
       isQuiet: faults.values().every(isMaintenance),
     };
   };

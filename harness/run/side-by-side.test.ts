@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { ExpectedUse, hasRoom, inStartingOrder } from './side-by-side.ts';
+import { ExpectedUse, hasRoom, inStartingOrder, placeOf } from './side-by-side.ts';
 
 const GB = 2 ** 30;
-const [LIGHT, HEAVY] = [true, false];
+const [LIGHT, SINGLE, HEAVY] = [0, 1, 4];
 
 test.each([
   ['any test starts if none is running', 1, [], 5, HEAVY, true],
@@ -12,10 +12,13 @@ test.each([
   ['other programs count', 2, [LIGHT], 1.4, LIGHT, false],
   ['a heavy test waits for the light ones', 4, [LIGHT], 0.1, HEAVY, false],
   ['nothing joins a heavy test, even while it is idle', 4, [HEAVY], 0.1, LIGHT, false],
+  ['two single servers share two cores', 2, [SINGLE], 0.8, SINGLE, true],
+  ['they do not if the first needs more than one', 2, [SINGLE], 1.3, SINGLE, false],
+  ['a third does not join them while they are idle', 2, [SINGLE, SINGLE], 0.2, SINGLE, false],
   ['heavy tests share a large machine', 16, [HEAVY, HEAVY], 1.5, HEAVY, true],
-] as const)('%s', (_, processors, areLight, processorsPerTest, isNextLight, expected) => {
-  const usage = { areLight, starting: 0, processorsPerTest, usedBytes: GB, freeBytes: 8 * GB };
-  expect(hasRoom(processors, usage, isNextLight)).toBe(expected);
+] as const)('%s', (_, processors, reserved, processorsPerTest, next, expected) => {
+  const usage = { reserved, starting: 0, processorsPerTest, usedBytes: GB, freeBytes: 8 * GB };
+  expect(hasRoom(processors, usage, next)).toBe(expected);
 });
 
 test.each([
@@ -24,15 +27,15 @@ test.each([
   ['a test may start while another waits for its nodes', [LIGHT, LIGHT], 1, 0.5, true],
   ['room is kept for a test that is starting', [LIGHT, LIGHT], 1, 0.85, false],
   ['no more tests start at once than there are cores', [LIGHT, LIGHT, LIGHT], 2, 0.1, false],
-])('%s', (_, areLight, starting, processorsPerTest, expected) => {
-  const usage = { areLight, starting, processorsPerTest, usedBytes: GB, freeBytes: 8 * GB };
+])('%s', (_, reserved, starting, processorsPerTest, expected) => {
+  const usage = { reserved, starting, processorsPerTest, usedBytes: GB, freeBytes: 8 * GB };
   expect(hasRoom(2, usage, LIGHT)).toBe(expected);
 });
 
 test('a large machine is measured too, because other programs may be using it', () => {
   const usage = { starting: 0, processorsPerTest: undefined, usedBytes: GB, freeBytes: 64 * GB };
-  expect(hasRoom(64, { ...usage, areLight: [LIGHT, LIGHT] }, LIGHT)).toBe(false);
-  expect(hasRoom(64, { ...usage, areLight: [HEAVY] }, HEAVY)).toBe(false);
+  expect(hasRoom(64, { ...usage, reserved: [LIGHT, LIGHT] }, LIGHT)).toBe(false);
+  expect(hasRoom(64, { ...usage, reserved: [HEAVY] }, HEAVY)).toBe(false);
 });
 
 test.each([
@@ -40,13 +43,13 @@ test.each([
   ['it may not if the machine would then count as overloaded', 6, 0.7, false],
   ['a load average that earlier tests have left behind does not keep the cores idle', 7, 0.45, true],
 ])('%s', (_, loadPerProcessor, processorsPerTest, expected) => {
-  const usage = { areLight: [LIGHT, LIGHT], starting: 0, usedBytes: GB, freeBytes: 8 * GB };
+  const usage = { reserved: [LIGHT, LIGHT], starting: 0, usedBytes: GB, freeBytes: 8 * GB };
   expect(hasRoom(2, { ...usage, loadPerProcessor, processorsPerTest }, LIGHT)).toBe(expected);
 });
 
 test('a test does not start without memory for it', () => {
   const memory = { usedBytes: 2 * GB, freeBytes: 4 * GB };
-  expect(hasRoom(8, { areLight: [LIGHT], starting: 0, processorsPerTest: 0.1, ...memory }, LIGHT)).toBe(
+  expect(hasRoom(8, { reserved: [LIGHT], starting: 0, processorsPerTest: 0.1, ...memory }, LIGHT)).toBe(
     false,
   );
 });
@@ -58,7 +61,7 @@ test.each([
   ['hlllllllllhlql', [1, 2, 3, 4, 5, 6, 7, 8, 9, 0, 11, 13, 12, 10]],
 ])('the light tests of %s go first, and then the quiet ones', async (letters, expected) => {
   const order = inStartingOrder(letters.split(''), async (one) => ({
-    place: { isLight: one === 'l' },
+    place: { reserves: one === 'l' ? LIGHT : HEAVY },
     isQuiet: one === 'q',
   }));
   expect(await Array.fromAsync(order, ({ number }) => number)).toEqual(expected);
@@ -77,9 +80,9 @@ test('a moment in which the tests are idle hardly lowers what is expected of the
 });
 
 test.each([3, 4, 5, 8])('if %i tests saturate the cores, the first that ends is not replaced', (tests) => {
-  const areLight = Array.from({ length: tests - 1 }, () => LIGHT);
+  const reserved = Array.from({ length: tests - 1 }, () => LIGHT);
   const usage = {
-    areLight,
+    reserved,
     starting: 0,
     processorsPerTest: estimateOf(tests, [2, 2, 2]),
     usedBytes: GB,
@@ -87,3 +90,18 @@ test.each([3, 4, 5, 8])('if %i tests saturate the cores, the first that ends is 
   };
   expect(hasRoom(2, usage, LIGHT)).toBe(false);
 });
+
+test.each([
+  ['local', ['n1', 'n2', 'n3'], 50, LIGHT],
+  ['local', ['n1', 'n2', 'n3'], 100, HEAVY],
+  ['local', ['n1'], 300, SINGLE],
+  ['local', ['n1'], 2000, HEAVY],
+  ['local', ['n1'], undefined, HEAVY],
+  ['ssh', ['n1'], 50, undefined],
+] as const)(
+  'a test on %s with the nodes %j at the rate %s reserves %s cores',
+  (runtime, nodes, perSecond, cores) => {
+    const phases = [{ name: 'main', faultsAllowed: true, perSecond }] as const;
+    expect(placeOf({ runtime, nodes, phases })?.reserves).toBe(cores);
+  },
+);

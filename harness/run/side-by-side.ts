@@ -2,6 +2,7 @@
 import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OVERLOADED } from '../judge/overload.ts';
+import { defaultRate } from '../plan/create-plan.ts';
 import { LIGHT_RATE } from '../plan/swarm/swarm-kind.ts';
 import type { Plan } from '../record/plan.ts';
 import { idleShareMeter } from '../support/time-real.ts';
@@ -18,8 +19,25 @@ const SPARE_BYTES = 2 ** 30;
 /** How long the use of the cores is measured, in milliseconds. */
 const SAMPLE_MS = 1000;
 
-/** Describes a test that may share the machine. A test without such a description runs alone. */
-export type Place = { readonly isLight: boolean } | undefined;
+/**
+ * Says how many cores a test reserves, however few it uses at the moment. A light test reserves none. A test without a
+ * place runs alone.
+ */
+export type Place = { readonly reserves: number } | undefined;
+
+/**
+ * Returns the place of a test. It has none if its nodes run on other machines, whose use cannot be measured.
+ *
+ * A single server and its clients mostly wait for each other, so at the usual rate they use less than one core. A short
+ * delay cannot cause an election there either.
+ */
+export function placeOf({ runtime, nodes, phases }: Pick<Plan, 'runtime' | 'nodes' | 'phases'>): Place {
+  const isEngineHere = process.platform === 'linux' && /^(unix:|$)/.test(process.env['DOCKER_HOST'] ?? '');
+  if (runtime !== 'local' && !(runtime === 'docker' && isEngineHere)) return undefined;
+  const rate = phases[0]?.perSecond ?? Infinity;
+  if (rate <= LIGHT_RATE) return { reserves: 0 };
+  return { reserves: nodes.length === 1 && rate <= defaultRate ? 1 : HEAVY_PROCESSORS };
+}
 
 /** Tests change their order only within groups of this size, so that a long swarm does not put off all heavy tests. */
 const GROUP = 10;
@@ -37,7 +55,7 @@ export async function* inStartingOrder<T>(
     const postponed = [];
     for (const [i, test] of tests.slice(first, first + GROUP).entries()) {
       const next = { number: first + i, test, ...(await describe(test)) };
-      if (next.place?.isLight) yield next;
+      if (next.place?.reserves === 0) yield next;
       else postponed.push(next);
     }
     yield* postponed.toSorted((a, b) => Number(b.isQuiet) - Number(a.isQuiet));
@@ -46,8 +64,8 @@ export async function* inStartingOrder<T>(
 
 /** What the running tests use. Whatever else runs on the machine is charged to them. */
 export interface Usage {
-  /** For each running test, whether it is light. */
-  readonly areLight: readonly boolean[];
+  /** For each running test, the number of cores that it reserves. */
+  readonly reserved: readonly number[];
   /** How many of the running tests have not begun their load, and so do not use their full share yet. */
   readonly starting: number;
   /** The average number of cores that a test uses once it has begun its load, if that has been measured. */
@@ -62,10 +80,13 @@ export interface Usage {
  * Returns whether another test fits beside those that are running, on a machine with this many cores. A light test is
  * expected to use as much as the average of the tests that have begun their load, and so is each test that is starting.
  * Only a second light test may start without a measurement, and each of the two is then given a core of its own.
+ *
+ * @param reserves the number of cores that the next test reserves
  */
-export function hasRoom(processors: number, usage: Usage, isNextLight: boolean): boolean {
-  const { areLight, starting, processorsPerTest = 1, loadPerProcessor = 0, usedBytes, freeBytes } = usage;
-  const { length } = areLight;
+export function hasRoom(processors: number, usage: Usage, reserves: number): boolean {
+  const { reserved, starting, processorsPerTest = 1, loadPerProcessor = 0, usedBytes, freeBytes } = usage;
+  const { length } = reserved;
+  const isNextLight = reserves === 0;
   if (length === 0) return true;
   if (usage.processorsPerTest === undefined && (length > 1 || !isNextLight)) return false;
   // Servers with many threads delay each other greatly once the cores are saturated, so some CPU time must stay free.
@@ -74,12 +95,11 @@ export function hasRoom(processors: number, usage: Usage, isNextLight: boolean):
   if (isCrowded && (length + 1) * processorsPerTest > CROWDED_SHARE * processors) return false;
   // A start keeps a core busy.
   if (starting >= (isNextLight ? processors : 1)) return false;
-  const reserved = HEAVY_PROCESSORS * areLight.filter((one) => !one).length;
   // A slight delay does no harm, so a light test may start if half of its expected CPU time is free. With many tests, the
   // errors of the estimate add up, so all of that time must be free.
-  const needed = isNextLight ? processorsPerTest / (length < 2 * processors ? 2 : 1) : HEAVY_PROCESSORS;
+  const needed = isNextLight ? processorsPerTest / (length < 2 * processors ? 2 : 1) : reserves;
   return (
-    reserved + needed <= processors &&
+    reserved.reduce((sum, one) => sum + one, needed) <= processors &&
     length * processorsPerTest + needed <= processors &&
     ((starting + 2) * usedBytes) / Math.max(1, length - starting) + SPARE_BYTES <= freeBytes
   );
@@ -127,11 +147,3 @@ export async function measureBusyProcessors(): Promise<number> {
   await sleep(SAMPLE_MS);
   return cpus().length * Math.max(0, 1 - idleShare());
 }
-
-/** Returns whether this machine can measure what the nodes of a test use, because they run on it. */
-export function runsOnThisMachine({ runtime }: Pick<Plan, 'runtime'>): boolean {
-  const isEngineHere = process.platform === 'linux' && /^(unix:|$)/.test(process.env['DOCKER_HOST'] ?? '');
-  return runtime === 'local' || (runtime === 'docker' && isEngineHere);
-}
-
-export const hasLightLoad = ({ phases }: Plan): boolean => (phases[0]?.perSecond ?? Infinity) <= LIGHT_RATE;

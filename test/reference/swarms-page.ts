@@ -4,6 +4,7 @@ import { roleOf, stepsOf, type SwarmRole } from '../../harness/plan/swarm/role.t
 import { applicationTimeMs } from '../../harness/plan/swarm/schedule-application.ts';
 import { LIGHT_RATE, shapeOf, type SwarmKind } from '../../harness/plan/swarm/swarm-kind.ts';
 import { TIME_MS } from '../../harness/plan/test-options.ts';
+import { defaultRate } from '../../harness/plan/create-plan.ts';
 import { HEAVY_PROCESSORS } from '../../harness/run/side-by-side.ts';
 
 /** The number of tests for which the order is shown. */
@@ -72,7 +73,7 @@ A test lasts about ${SIMULATED_TEST_MS / 1000} s in the simulation and ${TIME_MS
 
 A simulated swarm stops at the first violation. On real nodes, a test stops as soon as a violation is certain, but the swarm goes on, because the most frequent problem, such as a documented loss of writes, would otherwise hide all others. It prints each distinct violation when it first appears, and lists them all at the end. A later test of the same workload runs to its end, so that it can show other anomalies too. If the swarm has only one workload, or if you give \`--workload\`, \`--model\`, \`--bug\` or \`--stop-on-violation\`, it ends at the first violation that is not [listed as known](../how-to/nightly.md#known-violations).
 
-Light tests, which run at most ${LIGHT_RATE} operations per second, run side by side on \`local\` and \`docker\` as far as the measured use of the processor and the memory allows. Any other test reserves ${HEAVY_PROCESSORS} cores, so it runs alone on a small machine. A test's number is its position in the plan. On a machine with several cores, the light ones among every ten tests run first, followed by those that run only maintenance commands. Tests 2, 6, 12, 16 and so on end by killing each node in turn (\`--outages\`), if their workload stores data. The tests that a seed plans do not depend on the number of cores.
+Light tests, which run at most ${LIGHT_RATE} operations per second, run side by side on \`local\` and \`docker\` as far as the measured use of the processor and the memory allows. So do tests of a single server at up to ${defaultRate} operations per second, but each of them reserves one core. Any other test reserves ${HEAVY_PROCESSORS} cores, so it runs alone on a small machine. A test's number is its position in the plan. On a machine with several cores, the light ones among every ten tests run first, followed by those that run only maintenance commands. Tests 2, 6, 12, 16 and so on end by killing each node in turn (\`--outages\`), if their workload stores data. The tests that a seed plans do not depend on the number of cores.
 
 Each test chooses a workload and [the settings that the system lets it vary](../how-to/a-system.md#what-a-swarm-varies). It also chooses its size from the tables below. Options on the command line take precedence, and a real product whose size is part of its design keeps that size. The tables use these terms:
 

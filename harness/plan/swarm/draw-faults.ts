@@ -1,4 +1,4 @@
-import { isScenario, type Fault } from '../../fault.ts';
+import { isMaintenance, isScenario, type Fault } from '../../fault.ts';
 import { pickWeighted, seeded } from '../../random.ts';
 import type { AnyWorkload } from '../../workload.ts';
 import { MANY_KINDS } from '../fault-schedule.ts';
@@ -96,10 +96,6 @@ function withMaintenance(drawn: readonly Fault[], supported: readonly Fault[]): 
 /** Returns true if a workload runs transactions, and so can detect violations of isolation levels. */
 export const hasTransactions = (workload: Pick<AnyWorkload, 'models'> | undefined): boolean =>
   workload?.models?.refutes.includes('serializable') === true;
-
-/** Returns whether a fault does nothing but run maintenance commands. */
-export const isMaintenance = ({ needs, needsFeatures = [] }: Fault): boolean =>
-  needsFeatures.includes('admin') && needs.length === 0;
 
 /** Returns whether a test may run maintenance commands and no other faults, so that many transactions race with them. */
 export const prefersQuiet = ({

@@ -13,7 +13,7 @@ import { waitingFor } from '../../support/waiting.ts';
 import { checkRun, workloadOf, type Judged } from '../check-run.ts';
 import { ConcurrentTests } from '../concurrent-tests.ts';
 import { usableProcessors } from '../scheduler.ts';
-import { hasLightLoad, runsOnThisMachine } from '../side-by-side.ts';
+import { placeOf } from '../side-by-side.ts';
 import type { Print } from '../store.ts';
 
 /** One finished run of a test. */
@@ -81,7 +81,7 @@ export class RecordedTrials implements AsyncDisposable {
   ): Promise<void> {
     const { test, original, end } = this.#request;
     const { plan, result } = original;
-    const place = runsOnThisMachine(plan) ? { isLight: hasLightLoad(plan) } : undefined;
+    const place = placeOf(plan);
     const [kind] = kindsOf(result);
     // A run that stops at its first violation has no final reads, which may be needed to show this one.
     const mainEnd = plan.phases[0]?.seconds ?? 0;
