@@ -25,6 +25,8 @@ const DEFAULT_ACK_WAIT_MS = 30_000;
 const NO_MESSAGES = 404;
 /** The status with which it responds if the remaining messages are reserved for the requests of other clients. */
 const REQUESTS_PENDING = 408;
+/** The status with which it responds if it knows of no subscriber for a request. */
+const NO_RESPONDERS = 503;
 /**
  * The error codes for a conditional publish that stored nothing. Either the subject's last message was not the expected
  * one, or another message was still being replicated.
@@ -272,7 +274,7 @@ export class Stream {
     try {
       return await act(client);
     } catch (error) {
-      throw hadNoReceiver(error) ? new NotApplied('the stream has no leader', { cause: error }) : error;
+      throw hadNoReceiver(error) ? new NotApplied('no leader received the request', { cause: error }) : error;
     } finally {
       signal.removeEventListener('abort', close);
     }
@@ -281,10 +283,15 @@ export class Stream {
 
 /**
  * Whether an error means that no server received the request, which happens while the stream or consumer has no leader.
- * Most functions of the library report this as JetStream not being enabled.
+ * It also happens without a fault, if the client's server has not yet heard of a new consumer's subscription. Most
+ * functions of the library report this as JetStream not being enabled, but `request` and `fetch` have their own errors.
  */
-export const hadNoReceiver = (error: unknown): boolean =>
-  error instanceof Error && ['JetStreamNotEnabled', 'NoResponders'].includes(error.name);
+export function hadNoReceiver(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  if (error.name === 'RequestError') return hadNoReceiver(error.cause);
+  if (error.name === 'JetStreamStatusError') return codeOf(error) === NO_RESPONDERS;
+  return ['JetStreamNotEnabled', 'NoResponders'].includes(error.name);
+}
 
 /** Whether a conditional publish was rejected because the subject's last message was not the expected one. */
 export const wasNotLast = (error: unknown): boolean => WRONG_LAST_SEQUENCE.has(codeOf(error));

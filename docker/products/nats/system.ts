@@ -8,7 +8,7 @@ import { PEERS_FILE, peersOf } from './peers.ts';
 import { createScratchStreams, randomCommandsOption } from './random-commands.ts';
 import { startCommand } from './start.ts';
 import { admin, verify } from './stored-data.ts';
-import { requireSyncInterval } from './sync-interval.ts';
+import { isAtLeast215, requireSyncInterval } from './version.ts';
 import { watchClient } from './watch.ts';
 
 /** JetStream keeps at most five replicas of a stream. */
@@ -66,7 +66,8 @@ export default defineSystem({
       about: 'how the stream compresses its files; s2 needs version 2.10',
       default: 'none',
       choices: ['none', 's2'],
-      variations: since210('none', 'none', 's2'),
+      // With `sync=always`, a kill is known to corrupt a compressed stream in 2.15.1.
+      variations: (options) => (isAtLeast215(options) ? [] : since210('none', 'none', 's2')(options)),
     },
     'random-commands': randomCommandsOption,
     version: versions.option,
@@ -161,7 +162,7 @@ export default defineSystem({
   files: ['jetstream/**/*.blk', 'jetstream/**/snapshots/*'],
   // A server must be restarted after a disk write fails (nats-io/nats-server#7788). In the newest version, such a
   // failure also violates the server's own assertions.
-  intolerantOf: ({ version }) => (version === '2.15.1' ? ['limit', 'disk-error', 'disk-full'] : ['limit']),
+  intolerantOf: (options) => (isAtLeast215(options) ? ['limit', 'disk-error', 'disk-full'] : ['limit']),
   workloads: {
     // The queue does not guarantee FIFO order. A client receives a message and acknowledges it later, so another client
     // may finish dequeuing the next message first.

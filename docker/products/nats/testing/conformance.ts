@@ -1,6 +1,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream';
+import { jetstream } from '@nats-io/jetstream';
 import { expect, test } from 'vitest';
 import { NotApplied, parseAddress, type Runtime } from '../../../../harness/index.ts';
 import log from '../../../../workloads/log.ts';
@@ -8,7 +9,7 @@ import queue from '../../../../workloads/queue.ts';
 import register from '../../../../workloads/register.ts';
 import uniqueIds from '../../../../workloads/unique-ids.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
-import { connectTo, Stream, withClient } from '../connection.ts';
+import { connectTo, hadNoReceiver, Stream, STREAM, withClient } from '../connection.ts';
 import { checkScratchStreams, createScratchStreams } from '../random-commands.ts';
 import { testForms } from '../../testing/forms.ts';
 import { testStoredData } from '../../testing/stored-data.ts';
@@ -89,6 +90,16 @@ export function natsConformance(runtime: Runtime): void {
     const ids = await nats.openClient(uniqueIds, 'n1');
     expect(await ids.generate(invocation(''))).toBeLessThan(await ids.generate(invocation('')));
   });
+
+  test('requests for messages are known to have failed if no consumer receives them', () =>
+    withClient(nats.node('n1'), async (client) => {
+      const info = await client.manager.consumers.add(STREAM, { ack_policy: 'none' });
+      // This old version subscribes to every subject that has the usual prefix.
+      const consumer = jetstream(client.nats, { apiPrefix: 'absent' }).consumers.getConsumerFromInfo(info);
+      await client.manager.consumers.delete(STREAM, info.name);
+      await expect(Array.fromAsync(await consumer.fetch({ expires: 1000 }))).rejects.toSatisfy(hadNoReceiver);
+      await expect(client.nats.request('absent')).rejects.toSatisfy(hadNoReceiver);
+    }));
 
   test('a read whose deadline ends while it waits for the messages does not say that they are missing', async () => {
     await (await nats.openClient(log, 'n1')).append(invocation('d', 1));

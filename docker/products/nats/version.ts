@@ -18,6 +18,15 @@ export function requireSyncInterval({ options, runtime }: Settings): void {
   );
 }
 
+/**
+ * Whether the selected version, or else the one on the PATH, is 2.15 or later. The options do not name the runtime, so
+ * the PATH counts even if the nodes run in containers.
+ */
+export function isAtLeast215({ version = AUTO }: Settings['options']): boolean {
+  const actual = version === AUTO ? installedVersion() : version;
+  return actual !== undefined && actual.localeCompare('2.15', 'en', { numeric: true }) >= 0;
+}
+
 /** Returns the version of the `nats-server` on the PATH, or undefined if there is none. */
 function installedVersion(): string | undefined {
   const program = commandPath('nats-server');
