@@ -113,6 +113,8 @@ export const sharded = defineSystem({
   clients,
   forms,
   expectedErrors,
+  // After a clock has been set back, abandoned transactions expire minutes late (findings/mongodb-late-expiry.sh).
+  intolerantOf: ['clock'],
   promises: promisesOf,
 });
 
