@@ -218,7 +218,7 @@ async function search(primary: Server, replicas: readonly Server[], context: Sys
     return found === expected ? undefined : `${original}, but after loading ${reload} it has ${found}`;
   };
 
-  const { aof_enabled: logs, redis_version: version = '' } = await primary.info();
+  const { aof_enabled: logs, redis_version: version = '', valkey_version: valkey } = await primary.info();
   // Before version 7, a primary may send the commands that DEBUG LOADAOF replays to its replicas.
   const loadsLog = logs === '1' && (replicas.length === 0 || Number.parseInt(version) >= 7);
   // The faults may have left a file that a restart would first have to repair.
@@ -229,7 +229,7 @@ async function search(primary: Server, replicas: readonly Server[], context: Sys
     if (loadsLog && round % 10 === 0) reload = 'its rewritten append-only file';
     else if (round % 5 === 2) reload = 'a snapshot';
     else if (loadsLog && (replicas.length === 0 || round % 5 === 1)) reload = 'its append-only file';
-    let steps = randomSteps(random, context.settings, AT_END, true);
+    let steps = randomSteps(random, context.settings, AT_END, true, valkey !== undefined);
     // A difference counts only if the same commands cause one again.
     let difference = (await differenceAfter(steps, reload)) && (await differenceAfter(steps, reload));
     if (difference === undefined) continue;

@@ -158,13 +158,15 @@ export const sentinelSystem = (
 
 /**
  * The script that runs a server and its Sentinel. After a power failure, Redis refuses to start with a truncated
- * append-only file, so the script first repairs the file, as the error message recommends. Sentinel starts `$4` seconds after the
- * servers, because if it does not find the replicas immediately, it waits 10 s before it checks again.
+ * append-only file, so the script first repairs the file, as the error message recommends. It names the last file
+ * of the log instead of the manifest, which Valkey 9 cannot check (findings/valkey-check-aof.sh). Sentinel starts `$4`
+ * seconds after the servers, because if it does not find the replicas immediately, it waits 10 s before it checks again.
  * From version 7 on, a server must be told to allow `DEBUG DIGEST`, which the final check uses.
  */
 const START_BOTH = `
-log=$(dirname "$1")/appendonlydir/appendonly.aof.manifest
-[ ! -s "$log" ] || $3 "$log" > /dev/null || yes | $3 --fix "$log"
+logs=$(dirname "$1")/appendonlydir
+log=$logs/$(sed -n '$s/^file \\([^ /]*\\) .* type i.*/\\1/p' "$logs/appendonly.aof.manifest" 2> /dev/null)
+[ ! -f "$log" ] || $3 "$log" > /dev/null || yes | $3 --fix "$log"
 $0 --version | grep -q ' v=[1-6][.]' || debug='--enable-debug-command yes'
 $0 "$1" $debug & server=$!
 (sleep $4; exec $0 "$2" --sentinel) & sentinel=$!

@@ -136,6 +136,7 @@ export function randomSteps(
   { options }: Settings,
   databases: readonly string[],
   isAlone: boolean,
+  isValkey = false,
 ): readonly Step[] {
   const { streams, ...others } = TYPES;
   const [create, ...rest] =
@@ -150,7 +151,9 @@ export function randomSteps(
   const allowed = rest.filter((template) => !avoided.some((pattern) => pattern.test(template)));
   // Each call omits some templates, because a frequent command can erase the traces of another.
   const templates = [create, create, ...allowed.filter(() => random.below(4) > 0), random.pick(ANY_TYPE)];
-  const words = { ...WORDS, database: `(${databases.join('|')})`, brief: isAlone ? '1' : '1000000000000' };
+  // Valkey is known to bring back a field that had just expired when a command gave it another lifetime.
+  const mayExpire = isAlone && !(isValkey && create === TYPES.hashes[0]);
+  const words = { ...WORDS, database: `(${databases.join('|')})`, brief: mayExpire ? '1' : '1000000000000' };
   let next = 0;
   const command = (): Command => {
     const template = random.pick(templates);
