@@ -15,6 +15,8 @@ export default defineSystem({
   about:
     'MariaDB with Galera from Debian’s packages: every server accepts writes, and conflicting transactions abort',
   readySeconds: 90,
+  // After repeated partitions, the members have needed 12 s and several attempts to form one group again.
+  electionSeconds: 15,
   needsMajority: true,
   ports: { sql: 3306, group: 4567, updates: 4568, copy: 4444 },
   options: {
