@@ -27,9 +27,14 @@ export function isAtLeast215({ version = AUTO }: Settings['options']): boolean {
   return actual !== undefined && actual.localeCompare('2.15', 'en', { numeric: true }) >= 0;
 }
 
+/** The output of `--version` for each program. Planning a swarm needs it many times. */
+const outputs = new Map<string, string>();
+
 /** Returns the version of the `nats-server` on the PATH, or undefined if there is none. */
 function installedVersion(): string | undefined {
   const program = commandPath('nats-server');
   if (program === undefined) return undefined;
-  return /v(\d+\.\d+\.\d+)/.exec(execFileSync(program, ['--version'], { encoding: 'utf8' }))?.[1];
+  const output = outputs.get(program) ?? execFileSync(program, ['--version'], { encoding: 'utf8' });
+  outputs.set(program, output);
+  return /v(\d+\.\d+\.\d+)/.exec(output)?.[1];
 }
