@@ -191,3 +191,36 @@ function inside(name: string, command: readonly string[]): string {
   const namespacePath = lan.nodes.find((one) => one.name === name)?.namespacePath;
   return execFileSync('nsenter', [`--net=${namespacePath}`, ...command], { encoding: 'utf8' });
 }
+
+/** Lists its own descendants while its child exits and its grandchild lives on, and prints how often it found none. */
+const LIST_DURING_EXITS = `
+my $commands = do $ARGV[0] or die $@;
+$commands->{adopt}->($$);
+my ($start, $missed) = (Node::start_of($$), 0);
+for (1 .. 200) {
+    pipe(my $from_child, my $to_parent);
+    my $child = fork();
+    if (!$child) {
+        my $grandchild = fork() or sleep;
+        syswrite($to_parent, "$grandchild\\n");
+        select(undef, undef, undef, rand 0.001);
+        kill(KILL => $$);
+    }
+    my ($grandchild, @found) = 0 + readline $from_child;
+    do { @found = $commands->{'container-processes'}->($$, $$, $start) } while @found == 2;
+    $missed++ unless @found;
+    kill(KILL => $grandchild);
+    waitpid($_, 0) for $child, $grandchild;
+}
+print $missed;`;
+
+test.skipIf(!unlessInside.here)(
+  `a node does not appear dead at the moment when one of its processes loses its parent${unlessInside.reason}`,
+  () => {
+    const perl = ['perl', '-e', LIST_DURING_EXITS, `${import.meta.dirname}/node.pl`];
+    // The first process of a PID namespace adopts orphans, as that of a node's sandbox does.
+    expect(execFileSync('unshare', ['--pid', '--fork', '--mount-proc', ...perl], { encoding: 'utf8' })).toBe(
+      '0',
+    );
+  },
+);

@@ -72,9 +72,15 @@ sub container_processes {
     my ($id, $first, $start) = @_;
     return unless start_of($first) == $start;
     my $is_parent = $id eq $first || (readlink "/proc/$first/ns/pid") ne readlink '/proc/self/ns/pid';
-    # If a pod shares the machine's PID namespace, its processes can be identified only by their control group.
-    my @found = $is_parent ? descendants($first) : grep { index(content("/proc/$_/cgroup"), $id) >= 0 } numbered_processes();
-    return map { content("/proc/$_/stat") =~ /.*\) ([^ZX])/s && !$adopted{$_} ? "$_$1" : () } @found;
+    # The search misses a process whose parent exits in the meantime, because that process moves to a part of the tree that
+    # has already been read. An empty result therefore counts only if two searches agree.
+    for (my $before = '';;) {
+        # If a pod shares the machine's PID namespace, its processes can be identified only by their control group.
+        my @found = $is_parent ? descendants($first) : grep { index(content("/proc/$_/cgroup"), $id) >= 0 } numbered_processes();
+        my @alive = map { content("/proc/$_/stat") =~ /.*\) ([^ZX])/s && !$adopted{$_} ? "$_$1" : () } @found;
+        return @alive if @alive || "@found" eq $before;
+        $before = "@found";
+    }
 }
 
 # Whether the kernel lists the children of each process. If it does not, `descendants` has to read every process on the
