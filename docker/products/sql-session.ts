@@ -84,18 +84,27 @@ export function sessionOf(driver: Driver): Session {
       throw driver.isRejection(cause) || driver.isCorruption(cause) ? errorFor(cause) : cause;
     }
   };
+  /**
+   * Ends a transaction for certain. A Galera server without a majority refuses both COMMIT and ROLLBACK, and leaves the
+   * transaction open, so that a later BEGIN would commit it (findings/galera-refused-commit.sh).
+   */
+  const rollBack = (): Promise<unknown> => driver.query('ROLLBACK').catch(close);
   const run = async <T>(act: (query: Query) => Promise<T>): Promise<T> => {
     let result: T;
     try {
       await driver.query('BEGIN');
       result = await act(driver.query);
     } catch (cause) {
-      // COMMIT was not sent, so the transaction was not applied. If ROLLBACK fails, the session has ended, and the
-      // server rolls the transaction back automatically.
-      await driver.query('ROLLBACK').catch(() => undefined);
+      // COMMIT was not sent, so the transaction was not applied.
+      await rollBack();
       throw errorFor(cause as Error);
     }
-    await commitOutcome(driver.commit?.() ?? driver.query('COMMIT'));
+    try {
+      await commitOutcome(driver.commit?.() ?? driver.query('COMMIT'));
+    } catch (error) {
+      if (error instanceof NotApplied) await rollBack();
+      throw error;
+    }
     return result;
   };
   const retryConflicts = async <T>(act: () => Promise<T>): Promise<T> => {
@@ -106,7 +115,7 @@ export function sessionOf(driver: Driver): Session {
         const { cause } = error as Error;
         if (attempt === MAX_ATTEMPTS || !(error instanceof NotApplied) || !(cause instanceof Error))
           throw error;
-        if (!driver.isConflict(cause)) throw error;
+        if (!driver.isConflict(cause) || driver.closed) throw error;
       }
     }
   };

@@ -1,10 +1,12 @@
 import { expect, test } from 'vitest';
-import type { Runtime } from '../../../../harness/index.ts';
+import { NotApplied, type Runtime } from '../../../../harness/index.ts';
 import bank from '../../../../workloads/bank.ts';
 import register from '../../../../workloads/register.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
+import { ownServer, queryOnce } from '../../mysql-session.ts';
 import { testForms } from '../../testing/forms.ts';
 import { testWorkloads } from '../../testing/workloads.ts';
+import { GALERA } from '../clients.ts';
 import system from '../system.ts';
 
 /**
@@ -30,6 +32,26 @@ export function galeraConformance(runtime: Runtime, { thorough }: { readonly tho
   testWorkloads(galera);
   testForms(galera);
   if (!thorough) return;
+
+  test.each(['COMMIT', 'a statement'])(
+    'a transaction has no effect later if the server has refused %s',
+    async (refused) => {
+      const [node, context] = [galera.node('n1'), galera.context()];
+      const { signal } = context;
+      const reject = (which: string) =>
+        queryOnce(GALERA, node, `SET GLOBAL wsrep_reject_queries = ${which}`, context, 10_000);
+      const database = ownServer(GALERA, { ...context, node, nodes: galera.nodes, process: 0 });
+      const read = `SELECT value FROM registers WHERE name = '${refused}'`;
+      const transaction = database.transaction(async (query) => {
+        await query('INSERT INTO registers (name, value) VALUES ($1, 1)', [refused]);
+        await reject("'ALL'");
+        if (refused !== 'COMMIT') await query(read);
+      }, signal);
+      await expect(transaction.finally(() => reject("'NONE'"))).rejects.toThrow(NotApplied);
+      expect(await database.transaction((query) => query(read), signal)).toEqual([]);
+      database.close();
+    },
+  );
 
   test('a killed server continues from its last transaction, and gets those that it has missed', async () => {
     const one = await galera.openClient(register, 'n1');
