@@ -60,6 +60,8 @@ export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientM
   readonly nodes: readonly Node[];
   readonly clients: number;
   readonly deadlineMs: number;
+  /** Whether operations that are due at nearly the same time form a batch. See {@link RunningPhase.startArrivals}. */
+  readonly usesBatches?: boolean;
   /** See {@link System.expectedErrors}. */
   readonly expectedErrors?: readonly RegExp[] | undefined;
   /**
@@ -252,7 +254,8 @@ export class Load {
     else if (phase.perSecond === undefined) this.#startIdleWorkers();
     else {
       const random = this.#request.random.fork('arrivals');
-      running.startArrivals(random, () => this.#onArrival(random));
+      const batches = this.#request.usesBatches ? { hasIdleClient: () => this.#idle.length > 0 } : undefined;
+      running.startArrivals(random, () => this.#onArrival(random), batches);
     }
     await running.ended;
     signal.removeEventListener('abort', interrupt);
@@ -419,6 +422,7 @@ export class Load {
     // after this worker.
     if (!this.#isClosedLoop || !this.#tryInvoke(worker)) this.#idle.push(worker);
     else if (this.#idle.length > 0) this.#startIdleWorkers();
+    this.#phase?.startWaiting();
   }
 
   /**

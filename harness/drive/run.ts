@@ -224,6 +224,7 @@ export class RunDriver {
         returnsObjects: workload.returnsObjects,
         mayAnswerAtOnce: traits.mayAnswerAtOnce || Object.keys(request.system.ports).length === 0,
         virtualTime: traits.hasVirtualTime ? request.time : undefined,
+        usesBatches: !traits.hasVirtualTime,
         random: this.#random,
         onWrite: (f, invokedAt) => this.#recovery.onWrite(f, invokedAt),
       },

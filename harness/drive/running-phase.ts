@@ -4,6 +4,9 @@ import type { Phase } from '../record/plan.ts';
 import type { Time, TimerHandle } from '../time.ts';
 import type { OperationGenerator } from '../workload.ts';
 
+/** How long operations are collected for a batch, in milliseconds. See {@link RunningPhase.startArrivals}. */
+const BATCH_MS = 20;
+
 /**
  * Holds the state of a phase while it runs. A phase first stops, which means that no new operations are invoked, and
  * then ends once its last operation has ended.
@@ -30,6 +33,8 @@ export class RunningPhase {
   #isStopped = false;
   readonly #stopTimer: TimerHandle | undefined;
   #arrivalTimer: TimerHandle | undefined;
+  /** The operations of the current batch that wait for a response to another operation. */
+  readonly #waiting: (() => void)[] = [];
 
   /** @param isDrained returns true if no operation is pending */
   constructor(
@@ -75,8 +80,13 @@ export class RunningPhase {
   /**
    * Generates open-loop load. Calls `onArrival` at the times of a Poisson process until the phase stops, no matter how
    * slowly the system responds.
+   *
+   * With `batches`, each operation is delayed by up to twice {@link BATCH_MS}. About half of the operations in a batch
+   * start together, and each of the others starts when a client becomes idle, or else with the next batch. A real
+   * system often responds long before the next operation is due, so operations would otherwise rarely overlap or follow
+   * each other closely, which is what races and stale reads need. Batches also take less CPU time.
    */
-  startArrivals(random: Random, onArrival: () => void): void {
+  startArrivals(random: Random, onArrival: () => void, batches?: { hasIdleClient(): boolean }): void {
     const time = this.#time;
     // Round the interval between operations up to whole nanoseconds. Timers have no finer resolution, so a fraction
     // would cause the timer to be set over and over.
@@ -87,14 +97,26 @@ export class RunningPhase {
       // If this process has stalled for more than a second, skip the overdue operations instead of invoking them all at
       // once.
       if (now - due > 1e9) due = now;
-      for (; due <= now && !this.#isStopped; due += gap()) onArrival();
-      if (!this.#isStopped) this.#arrivalTimer = time.after((due - now) / 1e6, tick);
+      while (this.#waiting.length > 0) this.startWaiting();
+      for (let count = 0; due <= now && !this.#isStopped; due += gap(), count++) {
+        const waits = batches && (!batches.hasIdleClient() || (count > 0 && random.fraction() < 0.5));
+        if (waits) this.#waiting.push(onArrival);
+        else onArrival();
+      }
+      const untilDueMs = this.#waiting.length > 0 ? 0 : (due - now) / 1e6;
+      if (!this.#isStopped) this.#arrivalTimer = time.after(untilDueMs + (batches ? BATCH_MS : 0), tick);
     };
     tick();
   }
 
+  /** Starts one of the waiting operations of the current batch, if there is any. */
+  startWaiting(): void {
+    this.#waiting.pop()?.();
+  }
+
   stop(): void {
     this.#isStopped = true;
+    this.#waiting.length = 0;
     this.#stopTimer?.cancel();
     this.#arrivalTimer?.cancel();
     this.endIfDrained();
