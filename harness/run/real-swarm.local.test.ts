@@ -37,10 +37,10 @@ describe.skipIf(!unlessInside.here)(`a swarm on real nodes${unlessInside.reason}
   });
 
   test('stops a test at its violation, and discards the test that runs beside it', async () => {
-    // If these tests ran one after the other, or to their ends, they would exceed the time limit.
+    // If these tests ran one after the other, or to their ends, or healed all faults, they would exceed the time limit.
     const long = { time: 600_000, workload: 'register' };
     const { run, firstLines } = await swarmOf('raft', [
-      long,
+      { ...long, nemesis: join(import.meta.dirname, 'testing/slow-heal.ts'), nemesisInterval: 200 },
       { ...long, bug: 'stale-read', nemesis: 'partition:leader', nemesisInterval: 2000 },
     ]);
     expect([run.result.verdict, run.plan.seed, run.interrupted]).toEqual(['violation', 2, false]);

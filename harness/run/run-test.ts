@@ -1,4 +1,5 @@
 /** The engine, which takes every test from its plan to its verdict. */
+import { addAbortListener } from 'node:events';
 import { rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { History } from 'knossos-js';
@@ -125,19 +126,26 @@ export async function runTest(test: PreparedTest, options: EngineOptions = {}): 
   observer.onStart?.(store.plan);
   // The cluster stays up until the verdict is known, because the verdict determines whether the nodes' data is saved.
   await using teardown = new ClusterTeardown(store.log, print);
-  const run = { prepared: { ...prepared, plan: store.plan }, store, teardown, observer, interrupts };
-  const {
-    events = 0,
-    failure,
-    cutShort,
-  } = prepared.plan.runtime === 'vm'
-    ? await (await import('./vm/record-in-guest.ts')).recordInGuest(run, keepData === 'always')
-    : await recordHistory(run);
-
-  if (discard?.aborted) {
+  // The nodes of a discarded run are removed while it is still running, so its remaining messages would mislead.
+  const untilDiscarded = { ...observer, print: (line: string) => void (discard?.aborted || print(line)) };
+  const run = {
+    prepared: { ...prepared, plan: store.plan },
+    store,
+    teardown,
+    observer: untilDiscarded,
+    interrupts,
+  };
+  const recorded =
+    prepared.plan.runtime === 'vm'
+      ? (await import('./vm/record-in-guest.ts')).recordInGuest(run, keepData === 'always')
+      : recordHistory(run);
+  if (discard && (await isAbortedDuring(recorded, discard))) {
+    // Healing some faults takes a minute, but it ends at once when the nodes are gone.
+    await Promise.allSettled([recorded, teardown.takeDown()]);
     discarded.defer(() => folder && rmSync(folder, { recursive: true, force: true }));
     throw discard.reason;
   }
+  const { events = 0, failure, cutShort } = await recorded;
   const stopped = teardown.killNodes();
   const { plan } = store;
   const source = store.history();
@@ -176,4 +184,12 @@ export async function runTest(test: PreparedTest, options: EngineOptions = {}): 
     failure,
     interrupted: stop.aborted,
   };
+}
+
+/** Waits until `work` has settled or the signal is aborted, and returns whether it is aborted. */
+async function isAbortedDuring(work: Promise<unknown>, signal: AbortSignal): Promise<boolean> {
+  const aborted = Promise.withResolvers<unknown>();
+  using _listener = addAbortListener(signal, aborted.resolve);
+  await Promise.race([Promise.allSettled([work]), aborted.promise]);
+  return signal.aborted;
 }
