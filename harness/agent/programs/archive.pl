@@ -5,9 +5,14 @@
 #
 # PATH is resolved under the root directory of the process PID. As in node.pl, symbolic links cannot lead to files on
 # the host machine.
+#
+# Databases preallocate their logs, so large blocks of zeros at the end of a file are omitted. The pax record
+# `LABRYS.zeros` then gives the number of omitted bytes.
 use strict;
 use warnings;
 use Fcntl ':mode';
+use constant BLOCK => 1 << 20;
+use constant ZEROS => "\0" x BLOCK;
 
 my ($pid, $path) = @ARGV;
 binmode STDOUT;
@@ -28,6 +33,11 @@ sub add {
         add("$name/$_") for sort grep { !/^\.\.?$/ } readdir $folder;
     } elsif (S_ISREG($mode)) {
         open(my $file, '<:raw', $name) or return;
+        if (my $zeros = final_zeros($file, $size)) {
+            header('pax', 'x', 37, 0);
+            write_all(pack 'a512', sprintf "37 LABRYS.zeros=%020d\n", $zeros);
+            $size -= $zeros;
+        }
         header($name, 0, $size, $mode);
         my $left = $size;
         while ($left > 0) {
@@ -44,6 +54,16 @@ sub add {
         # it.
         header($name, S_ISLNK($mode) ? 2 : S_ISFIFO($mode) ? 6 : S_ISBLK($mode) ? 4 : 3, 0, $mode);
     }
+}
+
+# Returns the number of zero bytes at the end of a file, rounded down to whole blocks, and rewinds the file.
+sub final_zeros {
+    my ($file, $size) = @_;
+    my ($zeros, $bytes) = 0;
+    $zeros += BLOCK while $size - $zeros >= BLOCK
+        && sysseek($file, $size - $zeros - BLOCK, 0) && sysread($file, $bytes, BLOCK) && $bytes eq ZEROS;
+    sysseek($file, 0, 0);
+    return $zeros;
 }
 
 sub header {

@@ -73,6 +73,7 @@ const ZEROS = Buffer.alloc(2 ** 16);
 /** Writes a file, and leaves holes for runs of zeros, because databases preallocate their logs. */
 async function writeEntry(entry: TarEntry, path: string, count: (length: number) => void): Promise<void> {
   const { mode } = entry.header;
+  const pax = entry.header.pax as Readonly<Record<string, string>> | null;
   const file = await open(path, 'wx', (mode & 0o111) === 0 ? 0o644 : 0o755);
   try {
     let size = 0;
@@ -81,7 +82,10 @@ async function writeEntry(entry: TarEntry, path: string, count: (length: number)
       if (!chunk.equals(ZEROS.subarray(0, chunk.length))) await file.write(chunk, 0, chunk.length, size);
       size += chunk.length;
     }
-    await file.truncate(size);
+    // archive.pl omits the zeros at the end of a file.
+    const zeros = Number(/^\d+$/.exec(pax?.['LABRYS.zeros'] ?? '')?.[0] ?? 0);
+    count(zeros);
+    await file.truncate(size + zeros);
   } finally {
     await file.close();
   }
