@@ -51,6 +51,8 @@ export interface DisksRequest extends Pick<ClusterSpec, 'nodes' | 'log'> {
   readonly labels: Readonly<Record<string, string>>;
   readonly machine: ContainerAgent;
   readonly copies: Copies;
+  /** Resolves when the project's images are present. */
+  readonly images: Promise<void>;
   readonly signal: AbortSignal;
 }
 
@@ -130,10 +132,11 @@ export async function mountDisks(
  * containers, because its contents must then survive a failure of this node.
  */
 async function dataMounts(
-  { docker, copy }: DisksRequest,
+  { docker, copy, images }: DisksRequest,
   name: string,
   emptyFolders: readonly string[],
 ): Promise<readonly Mount[]> {
+  await images;
   const own = copy.services[name] as ComposeService;
   const { volumes = [] } = own;
   const others = Object.entries(copy.services).flatMap(([other, service]) =>

@@ -160,11 +160,18 @@ async function findSandboxes(
     await removeRun(docker, run);
   });
   await ensureImage(docker, agentImage(), log, signal);
-  await provideImages(engine, model, runCompose, spec);
-  if (upgrade) {
-    if (upgrade.model !== model) await provideImages(engine, upgrade.model, runCompose, spec);
-    await provideImages(engine, { name: model.name, services: upgrade.services }, runCompose, spec);
-  }
+  // Even a build in which nothing has changed takes a while, so the agent and the disks start in the meantime.
+  const unneeded = new AbortController();
+  const images = (async () => {
+    const build: Run = (input, words) => runCompose(input, words, AbortSignal.any([signal, unneeded.signal]));
+    const upgraded = upgrade ? [upgrade.model, { name: model.name, services: upgrade.services }] : [];
+    for (const one of new Set([model, ...upgraded])) await provideImages(engine, one, build, spec);
+  })();
+  const imagesSettled = Promise.allSettled([images]);
+  resources.defer(async () => {
+    unneeded.abort();
+    await imagesSettled;
+  });
 
   // Keep the project name short, because container names are also used as DNS names.
   const [project, labels] = [`labrys-${randomBytes(4).toString('hex')}`, labelsOf(run)];
@@ -191,13 +198,17 @@ async function findSandboxes(
   const containersFor = (names: readonly string[]): readonly string[] =>
     names.flatMap((name) => nodesOf(model, name));
   const linked = [...spec.nodes, ...containersFor([...bystanders, ...callers])];
+  const disks = failingDisks
+    ? await mountDisks(
+        { docker, copy, copies, images, labels, machine, nodes: spec.nodes, log, signal },
+        resources,
+      )
+    : undefined;
+  await images;
   const releases = upgrade && (await releasesOf(docker, model, copy, upgrade, labels));
   for (const name of releases?.nodes ?? [])
     if (releases?.old.services[name]?.volumes?.length === 0)
       log({ progress: `${name} has no volume, so an upgrade discards the files it has written` });
-  const disks = failingDisks
-    ? await mountDisks({ docker, copy, copies, labels, machine, nodes: spec.nodes, log, signal }, resources)
-    : undefined;
   const holders = new Set(linked.map(holderOf));
   const writers = Object.keys(copy.services).filter((name) => !holders.has(name));
   for (const name of writers)
