@@ -47,7 +47,8 @@ export function galeraConformance(runtime: Runtime, { thorough }: { readonly tho
         await reject("'ALL'");
         if (refused !== 'COMMIT') await query(read);
       }, signal);
-      await expect(transaction.finally(() => reject("'NONE'"))).rejects.toThrow(NotApplied);
+      await expect.soft(transaction).rejects.toThrow(NotApplied);
+      await reject("'NONE'");
       expect(await database.transaction((query) => query(read), signal)).toEqual([]);
       database.close();
     },

@@ -56,12 +56,18 @@ export function zookeeperConformance(runtime: Runtime, { thorough }: { readonly 
     await expect(checkScratchTrees(zookeeper.nodes, context)).rejects.toThrow(
       /at n1, reading gives .*"stray"/,
     );
-    // A wrong result during the setup does not fail the setup, and is reported by the check.
-    const setup = createScratchTrees(zookeeper.nodes, context).then(() => true);
-    while (!(await Promise.race([setup, damage()])));
-    await damage();
+    // A wrong result during the setup does not fail the setup, and is reported by the check. The signal is aborted, so the
+    // check cannot find anything by itself. The setup may overwrite the damage before it looks, and is then repeated.
+    await until(async () => {
+      const setup = createScratchTrees(zookeeper.nodes, context).then(() => true);
+      while (!(await Promise.race([setup, damage()])));
+      const check = checkScratchTrees(zookeeper.nodes, { ...context, signal: AbortSignal.abort() });
+      return await check.then(
+        () => false,
+        (error: unknown) => error instanceof Violation,
+      );
+    });
     session.close();
-    await expect(checkScratchTrees(zookeeper.nodes, context)).rejects.toThrow(Violation);
   });
 
   test('each data type works through several nodes', async () => {
