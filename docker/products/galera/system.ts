@@ -52,6 +52,8 @@ export default defineSystem({
     files: filesOf(self, members),
     ...versions.imageOf(settings.options),
   }),
+  // A server that cannot write a replicated transaction leaves the cluster by design, and waits for an operator.
+  intolerantOf: ['disk-error', 'disk-full'],
   async ready(node, context) {
     const [row] = await queryOnce(GALERA, node, "SHOW STATUS LIKE 'wsrep_local_state_comment'", context);
     if (row?.['Value'] !== 'Synced') throw new Error(`its state is ${String(row?.['Value'])}, not Synced`);
