@@ -47,6 +47,19 @@ const rewriteOf = ({ name, key, value }: WorkloadTable, slice: number): string =
   `UPDATE ${name} SET ${value} = ${value} WHERE set_config('synchronous_commit', 'off', true) = 'off'
     AND ${key} BETWEEN '${fillerKey(slice * SLICE)}' AND '${fillerKey(slice * SLICE + REWRITTEN - 1)}'`;
 
+/**
+ * Returns a block that commits a statement repeatedly for 10 ms. A command scans a small table within a few milliseconds,
+ * in which a client could not send several transactions. Before version 11, a block cannot commit.
+ */
+const repeated = (statement: string, { settings }: SystemContext): string =>
+  majorVersionOf(settings) < 11
+    ? statement
+    : `DO $$ BEGIN
+  FOR i IN 1..100 LOOP
+    ${statement}; COMMIT;
+    EXIT WHEN clock_timestamp() > statement_timestamp() + interval '10 ms';
+  END LOOP; END $$`;
+
 /** One execution of a command on a table that has no partitions, or on one partition. */
 interface Execution {
   readonly query: Query;
@@ -204,7 +217,8 @@ function onTables({ about, run, probe, isOnline }: TableCommand): AdminOperation
             ignoreUnlessViolation(error);
           }
         };
-        const rewrite = (slice: number) => other.query(rewriteOf(table, slice), [], signal);
+        const rewrite = (slice: number) =>
+          other.query(repeated(rewriteOf(table, slice), context), [], signal);
         await amidBulkChanges(other, ballastIn(table, settings), context, command, rewrite);
         const after = probe && (await stateOf());
         if (probe === undefined) effects.push(`${first}: the command has completed`);
