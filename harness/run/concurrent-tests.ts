@@ -12,9 +12,13 @@ import { runPart, type FinishedPart, type PartRequest } from './swarm-part.ts';
 /** If this many tests in a row cannot run, the others would probably fail in the same way. */
 export const MOST_UNSTARTED = 3;
 
+/** At most this many children are started before they are needed. */
+const MOST_SPARE = 2;
+
 type Signals = Required<NonNullable<EngineOptions['interrupts']>>;
 
 interface RunningTest {
+  readonly request: PartRequest;
   readonly place: Place;
   /** The child that runs the test, or undefined if this process does. */
   readonly child: Child | undefined;
@@ -73,11 +77,19 @@ export class ConcurrentTests implements AsyncDisposable {
       // A test that is starting uses either much more or much less than it will later.
       const isTypical = this.#starting === 0;
       const busyProcessors = await Promise.race([measureBusyProcessors(), anyEnded]);
-      if (isTypical && busyProcessors !== undefined)
-        this.#expectedUse.add(busyProcessors, this.#running.length);
+      if (busyProcessors === undefined) continue;
+      if (isTypical) this.#expectedUse.add(busyProcessors, this.#running.length);
+      else if (place.reserves === 0 && this.#processors - busyProcessors >= 0.5) this.#addSpareChild();
     }
     if (this.#running.length === 0) this.#expectedUse.clear();
     this.#failed.signal.throwIfAborted();
+  }
+
+  /** Lets a child load while a cluster is starting, which leaves the cores idle during its first election. */
+  #addSpareChild(): void {
+    const test = this.#running.find(({ starting }) => !starting.disposed);
+    const spare = this.#children.length - this.#running.filter(({ child }) => child).length;
+    if (test && spare < MOST_SPARE && !this.#signals.stop.aborted) this.#newChild(test.request);
   }
 
   get #starting(): number {
@@ -106,7 +118,7 @@ export class ConcurrentTests implements AsyncDisposable {
         : (this.#children.find((one) => isFree(one) && !one.call.$closed) ?? this.#newChild(request));
     const starting = new DisposableStack();
     if (child) starting.use(waitingFor('the next test to start'));
-    const test: RunningTest = { place, child, starting, ended: Promise.resolve() };
+    const test: RunningTest = { request, place, child, starting, ended: Promise.resolve() };
     this.#running.push(test);
     const observer = { ...this.#observer, update: this.#updateOf(undefined) };
     test.ended = (child ? child.call.runPart(request) : runPart(request, observer, this.#signals))
