@@ -80,7 +80,9 @@ async function labrys(checkout: string, test: string, limitMs = 0) {
   const tests = globSync(join(results.path, '2*/result.json')).map(
     (file) => JSON.parse(readFileSync(file, 'utf8')) as Result,
   );
-  return { result: JSON.parse(stdout) as Result, tests, seconds: durationMs / 1000, lines, timedOut };
+  // An older checkout prints no result if it is interrupted between two tests.
+  const result = stdout === '' && timedOut ? tests.at(-1)! : (JSON.parse(stdout) as Result);
+  return { result, tests, seconds: durationMs / 1000, lines, timedOut };
 }
 
 type Measurement = (checkout: string, seed: string) => Promise<string>;
