@@ -1,4 +1,12 @@
-import { type AdminOperation, deadline, type Node, type Random, seeded, type SystemContext } from 'labrys';
+import {
+  type AdminOperation,
+  deadline,
+  type Node,
+  type Random,
+  seeded,
+  type SystemContext,
+  Violation,
+} from 'labrys';
 import { fillerKey, ignoreUnlessViolation, SLICE } from '../ballast.ts';
 import { amidBulkChanges } from '../sql-ballast.ts';
 import type { Query, Session } from '../sql-session.ts';
@@ -237,6 +245,45 @@ function onTables({ about, run, probe, isOnline }: TableCommand): AdminOperation
   };
 }
 
+/** How long {@link buildIndexesWhileIdle} begins new builds, in ms. */
+const IDLE_BUILDS_MS = 700;
+
+/**
+ * Builds and checks indexes while filler rows are rewritten, after the clients have finished. Under load, some client
+ * nearly always has an old snapshot, so no row is pruned in the middle of a build. Throws only a {@link Violation}.
+ */
+export async function buildIndexesWhileIdle(
+  primary: Node,
+  table: WorkloadTable,
+  context: SystemContext,
+): Promise<void> {
+  const { settings, time } = context;
+  const slice = Number(settings.options['ballast'] ?? 0) / SLICE - 1;
+  if (slice < 0) return;
+  using limit = deadline(time, STATEMENT_TIMEOUT_MS, context.signal);
+  const { signal } = limit;
+  const state = { isBuilding: true };
+  const rewriting = inSession(primary, { ...context, signal }, async (ask) => {
+    while (state.isBuilding) await ask(repeated(rewriteOf(table, slice), context));
+  }).catch(() => {});
+  try {
+    await inSession(primary, { ...context, signal }, async (ask, session) => {
+      for (const end = time.now() + IDLE_BUILDS_MS * 1e6; time.now() < end;)
+        for (const name of await leavesOf(ask, table)) {
+          await ask(`CREATE INDEX CONCURRENTLY built_while_idle ON ${name} (${table.key})`);
+          await checkIndex(session, { ...table, name }, 'built_while_idle', onKey(table), signal);
+          await ask('DROP INDEX built_while_idle');
+        }
+    });
+  } catch (cause) {
+    if (cause instanceof Violation)
+      throw new Violation(cause.message, { cause, kind: 'wrong data during create-index' });
+  } finally {
+    state.isBuilding = false;
+    await rewriting;
+  }
+}
+
 /** Waits for the transactions that are prepared now, but at most for {@link PREPARED_MS}. */
 async function untilPreparedHaveEnded(query: Query, { time, signal }: SystemContext): Promise<void> {
   const end = time.now() + PREPARED_MS * 1e6;
@@ -276,11 +323,11 @@ export async function rollBackAbandoned(node: Node, context: SystemContext): Pro
 async function inSession<T>(
   node: Node,
   { signal }: SystemContext,
-  act: (ask: Query) => Promise<T>,
+  act: (ask: Query, session: Session) => Promise<T>,
 ): Promise<T> {
   const session = await connectTo(node.address('sql'), 'read committed', signal);
   try {
-    return await act((sql) => session.query(sql, [], signal));
+    return await act((sql) => session.query(sql, [], signal), session);
   } finally {
     session.close();
   }
