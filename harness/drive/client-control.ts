@@ -50,6 +50,10 @@ export class ClientRequests implements ClientControl {
     });
   }
 
+  get hasRateLimit(): boolean {
+    return this.#rates.size > 0;
+  }
+
   fullSpeed(): () => void {
     this.#fullSpeed++;
     this.#onChange();

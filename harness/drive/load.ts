@@ -254,8 +254,11 @@ export class Load {
     else if (phase.perSecond === undefined) this.#startIdleWorkers();
     else {
       const random = this.#request.random.fork('arrivals');
-      const batches = this.#request.usesBatches ? { hasIdleClient: () => this.#idle.length > 0 } : undefined;
-      running.startArrivals(random, () => this.#onArrival(random), batches);
+      running.startArrivals(random, () => this.#onArrival(random), {
+        // A rate limit would admit only the first operation of each batch.
+        usesBatches: () => this.#request.usesBatches === true && !this.clients.hasRateLimit,
+        hasIdleClient: () => this.#idle.length > 0,
+      });
     }
     await running.ended;
     signal.removeEventListener('abort', interrupt);

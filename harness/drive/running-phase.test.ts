@@ -47,3 +47,9 @@ test('operations do not keep waiting for a response that never comes', async () 
   const { times, shed } = await invocations(300, 3, { perform: never, clients: 300 });
   expect(times.length + shed).toBeGreaterThan(800);
 });
+
+test('batches do not lower the rate to which a fault has limited the load', async () => {
+  const { times } = await invocations(1000, 1, { prepare: ({ load }) => void load.clients.limitRate(200) });
+  expect(times.length).toBeGreaterThan(140);
+  expect(times.length).toBeLessThanOrEqual(201);
+});

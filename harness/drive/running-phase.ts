@@ -81,12 +81,16 @@ export class RunningPhase {
    * Generates open-loop load. Calls `onArrival` at the times of a Poisson process until the phase stops, no matter how
    * slowly the system responds.
    *
-   * With `batches`, each operation is delayed by up to twice {@link BATCH_MS}. About half of the operations in a batch
+   * In batches, each operation is delayed by up to twice {@link BATCH_MS}. About half of the operations in a batch
    * start together, and each of the others starts when a client becomes idle, or else with the next batch. A real
    * system often responds long before the next operation is due, so operations would otherwise rarely overlap or follow
    * each other closely, which is what races and stale reads need. Batches also take less CPU time.
    */
-  startArrivals(random: Random, onArrival: () => void, batches?: { hasIdleClient(): boolean }): void {
+  startArrivals(
+    random: Random,
+    onArrival: () => void,
+    load: { usesBatches(): boolean; hasIdleClient(): boolean },
+  ): void {
     const time = this.#time;
     // Round the interval between operations up to whole nanoseconds. Timers have no finer resolution, so a fraction
     // would cause the timer to be set over and over.
@@ -97,14 +101,15 @@ export class RunningPhase {
       // If this process has stalled for more than a second, skip the overdue operations instead of invoking them all at
       // once.
       if (now - due > 1e9) due = now;
+      const isBatch = load.usesBatches();
       while (this.#waiting.length > 0) this.startWaiting();
       for (let count = 0; due <= now && !this.#isStopped; due += gap(), count++) {
-        const waits = batches && (!batches.hasIdleClient() || (count > 0 && random.fraction() < 0.5));
+        const waits = isBatch && (!load.hasIdleClient() || (count > 0 && random.fraction() < 0.5));
         if (waits) this.#waiting.push(onArrival);
         else onArrival();
       }
       const untilDueMs = this.#waiting.length > 0 ? 0 : (due - now) / 1e6;
-      if (!this.#isStopped) this.#arrivalTimer = time.after(untilDueMs + (batches ? BATCH_MS : 0), tick);
+      if (!this.#isStopped) this.#arrivalTimer = time.after(untilDueMs + (isBatch ? BATCH_MS : 0), tick);
     };
     tick();
   }
