@@ -23,9 +23,14 @@ export class ClusterTeardown implements AsyncDisposable {
     this.#print = print;
   }
 
+  /** Whether Labrys has started the nodes itself, which is not the case for existing pods or the services of a Compose file. */
+  get hasOwnNodes(): boolean {
+    return this.cluster?.keepData !== undefined;
+  }
+
   /** Kills all nodes, so that their data stays as it was when the last operation ended. */
   async killNodes(): Promise<void> {
-    if (this.cluster?.keepData === undefined) return;
+    if (!this.cluster || !this.hasOwnNodes) return;
     await Promise.all(
       this.cluster.nodes.map((node) =>
         node.kill().catch((error: unknown) => {
