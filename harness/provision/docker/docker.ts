@@ -39,6 +39,10 @@ export function dockerRuntime(findEngine: () => Promise<Engine> = connect): Runt
 /** Describes everything about an engine on which its capabilities depend. */
 async function describeForTrials({ docker, url }: Engine): Promise<unknown> {
   const { product, version, info } = await describeEngine(docker);
+  // The first trial would replace an outdated image, and its result would then be remembered for the wrong one. If the
+  // build fails, that trial reports the error.
+  if ((await imageId(docker, AGENT_IMAGE)) !== undefined)
+    await ensureImage(docker, agentImage(), () => {}, new AbortController().signal).catch(() => {});
   const settings = [
     'Name',
     'KernelVersion',
