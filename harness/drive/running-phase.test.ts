@@ -44,7 +44,7 @@ test('in a light load, batches make many operations overlap, and many others fol
 });
 
 test('operations do not keep waiting for a response that never comes', async () => {
-  const { times, shed } = await invocations(300, 3, { perform: never, clients: 300 });
+  const { times, shed } = await invocations(300, 3, { perform: never, clients: 300, deadlineMs: 10_000 });
   expect(times.length + shed).toBeGreaterThan(800);
 });
 

@@ -140,8 +140,8 @@ export async function runTest(test: PreparedTest, options: EngineOptions = {}): 
       ? (await import('./vm/record-in-guest.ts')).recordInGuest(run, keepData === 'always')
       : recordHistory(run);
   if (discard && (await isAbortedDuring(recorded, discard))) {
-    // Healing some faults takes a minute, but it ends at once when the nodes are gone. Other nodes than our own must be
-    // healed first, because they may outlive the run, or Compose may be creating one of them anew.
+    // Healing some faults takes a minute, but it ends at once when the nodes are gone. Nodes that Labrys did not start
+    // must be healed first, because they may outlive the run, or Compose may be recreating one of them.
     await Promise.allSettled([recorded, teardown.hasOwnNodes ? teardown.takeDown() : Promise.resolve()]);
     discarded.defer(() => folder && rmSync(folder, { recursive: true, force: true }));
     throw discard.reason;
