@@ -77,6 +77,8 @@ export function linkFault({
         await Promise.all(at.map(async (link) => ({ link, ...(await look(network, link)) })));
       const probeWithRetries = async (at: readonly Link[]) => {
         let seen = await probeAll(at);
+        // When another fault stops delaying a link, the packets in transit are delivered early, including the probe's.
+        if (seen.some(({ state }) => state === 'normal')) seen = await probeAll(at);
         for (let left = RETRIES; left > 0 && seen.some(({ state }) => state === 'dead'); left--) {
           await context.time.sleep(RETRY_MS);
           const dead = seen.filter(({ state }) => state === 'dead').map(({ link }) => link);

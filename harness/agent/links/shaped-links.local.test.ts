@@ -161,6 +161,17 @@ describe.skipIf(unless !== '')(`shaped links${unless}`, () => {
     expect(await measured).toMatchObject({ arrived: 20, reordered: 0 });
   });
 
+  test.each([{ delayMs: 60_000 }, { hold: true }])(
+    'packets stay delayed by %o when an unrelated setting changes',
+    async (timing) => {
+      await shape({ ...timing, reset: 0.1 });
+      const measured = measure(n1ToN2, { count: 20, intervalMs: 0, bytes: 200, waitMs: 700 });
+      await lan.network.probe([{ from: 'n3', to: 'n1' }]);
+      await shape(timing);
+      expect(await measured).toMatchObject({ arrived: 0 });
+    },
+  );
+
   test('datagrams of several fragments are delayed as a whole', async () => {
     await shape({ delayMs: 30 });
     const { arrived, delaysMs } = await measure(n1ToN2, {

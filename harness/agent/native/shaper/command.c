@@ -17,6 +17,10 @@ static char *word(char **rest) {
  */
 static const nanoseconds CLEANUP_NS = 2000000000;
 
+static bool has_same_timing(const struct shaping *a, const struct shaping *b) {
+    return a->delay == b->delay && a->jitter == b->jitter && a->overtake == b->overtake && a->rate == b->rate && a->hold == b->hold;
+}
+
 static bool set_link(struct namespace *namespace, const char *address, const char *how) {
     struct address to;
     struct shaping shaping;
@@ -33,12 +37,14 @@ static bool set_link(struct namespace *namespace, const char *address, const cha
         namespace->links = link;
     }
     /*
-     * The link's settings are changing. Deliver its delayed packets now, so that packets sent under the new settings do
-     * not overtake them.
+     * If the timing changes, deliver the delayed packets now, so that packets sent under the new settings do not overtake
+     * them. Any other change comes from an unrelated fault, which must not cut a delay short.
      */
-    schedule_flush(link);
+    if (shaping_is_default(&shaping) || !has_same_timing(&link->shaping, &shaping)) {
+        schedule_flush(link);
+        link->busy_until = 0;
+    }
     link->shaping = shaping;
-    link->busy_until = 0;
     return true;
 }
 
