@@ -68,6 +68,37 @@ PATH=$PATH:/usr/sbin
 mariadb-install-db --no-defaults --datadir="$PWD/initial" --tmpdir="$PWD" --innodb-log-file-size=8M --auth-root-authentication-method=normal`;
 
 /**
+ * The end of a Bash script. It runs the command in the array `server`, passes on its output and SIGTERM, and exits as the
+ * server does.
+ *
+ * A server that is receiving a state transfer aborts on purpose if its donor leaves the group, and relies on systemd to
+ * restart it. Only in that case does the whole script run again, so every other abort is still reported as a crash.
+ */
+export const SUPERVISE = `
+set +e
+exec 3< <(exec "\${server[@]}" 2>&1)
+pid=$! stopping= lost_donor=
+trap 'stopping=1; kill -TERM $pid' TERM
+# The server's children may keep the pipe open after it has exited.
+while :; do
+  if IFS= read -r -t 0.5 -u 3 line; then printf '%s\\n' "$line" >&2; else
+    status=$?
+    printf %s "$line" >&2
+    ((status > 128)) && kill -0 $pid 2> /dev/null || break
+  fi
+  [[ $line == *'State transfer cannot be completed, need to abort'* ]] && lost_donor=1
+done
+wait $pid
+status=$?
+trap - TERM
+if [[ $lost_donor && ! $stopping ]]; then
+  echo 'Restarting the server, which has lost its donor.' >&2
+  exec bash -c "$BASH_EXECUTION_STRING" "$0" "$@" 3<&-
+fi
+((status > 128)) && kill -$((status - 128)) $$
+exit $status`;
+
+/**
  * The script that starts a server. Its arguments are the data directory and the address of the preceding member in the
  * cluster. On its first start, the server waits until that member is listening.
  *
@@ -109,4 +140,4 @@ elif grep -q 'seqno: *-1' database/grastate.dat; then
   wait $! || ((waits > 30))
   start=--wsrep-start-position=$(sed -n 's/.*Recovered position: *//p' recover.log | tail -1)
 fi
-exec mariadbd --defaults-file=my.cnf $start`;
+server=(mariadbd --defaults-file=my.cnf $start)${SUPERVISE}`;
