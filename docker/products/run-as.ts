@@ -4,6 +4,14 @@ import { EnvironmentError, type Member, type Settings, usesImages } from 'labrys
 /** Maps each system user, such as `postgres`, to the Debian packages that create this user when they are installed. */
 const packages = { mysql: 'mariadb-server galera-4 rsync', postgres: 'postgresql' };
 
+/** The users that have been found. Every test builds its recipes several times, and starting `id` takes about 15 ms. */
+const found = new Set<string>();
+
+function exists(user: string): boolean {
+  if (!found.has(user) && spawnSync('id', ['-u', user]).status !== 1) found.add(user);
+  return found.has(user);
+}
+
 /**
  * Returns a command that runs a script as `user`, for servers that refuse to run as root. In a container, the command
  * simply switches users. Elsewhere, it creates a user namespace in which the current user appears as `user`, which does
@@ -18,7 +26,7 @@ export function runAs(
   script: string,
   ...args: readonly string[]
 ): readonly string[] {
-  if (runtime === 'local' && user !== 'nobody' && spawnSync('id', ['-u', user]).status === 1)
+  if (runtime === 'local' && user !== 'nobody' && !exists(user))
     throw new EnvironmentError(`there is no user ${user}, so its server is not installed`, {
       hint: `Install it (apt-get install ${packages[user]}), or use --runtime docker.`,
     });

@@ -163,12 +163,12 @@ export function reasonsFrom(
   tryOut: (capability: Capability) => Promise<readonly Diagnosis[]>,
   { uncertain = Object.keys(trials), describeMachine }: TrialOptions = {},
 ): Runtime['whyUnavailable'] {
+  let description: Promise<unknown> | undefined;
   const reasonFor = async (capability: Capability): Promise<string | undefined> => {
     if (!uncertain.includes(capability)) return undefined;
     // If no node can be started at all, ignore the errors here, because the run itself will report them.
-    const supported = await describeMachine?.()
-      .then(supportedCapabilities)
-      .catch(() => undefined);
+    description ??= describeMachine?.();
+    const supported = await description?.then(supportedCapabilities).catch(() => undefined);
     if (supported?.has(capability)) return undefined;
     const found = (await tryOut(capability).catch(() => [])).filter((one) => one.capability === capability);
     const reasons = found
