@@ -124,7 +124,7 @@ const pairs: Kind<Pairs> = {
  * The defaults of `--time` for a single test, a simulated swarm and a swarm on real nodes. A simulated swarm has time
  * for 240 tests, but it stops earlier if they take a lot of work to simulate.
  */
-export const TIME_MS = { test: 30_000, swarm: 3_600_000, realSwarm: 300_000 } as const;
+export const TIME_MS = { test: 30_000, swarm: 3_600_000, realSwarm: 390_000 } as const;
 
 /** The defaults of `labrys errors`. Durations are in milliseconds. */
 export const ERRORS_DEFAULTS = {
@@ -209,7 +209,7 @@ export const OPTIONS = {
     'everyday',
     '--time <duration>',
     duration,
-    'how long to generate load (default: 30s; 5m for a swarm on real nodes; up to 60m for a simulated swarm; 40s plus 15s per node for a swarm on an application)',
+    'how long to generate load (default: 30s; 390s for a swarm on real nodes; up to 60m for a simulated swarm; 40s plus 15s per node for a swarm on an application)',
     { usual: TIME_MS.test },
   ),
   runtime: row(

@@ -58,7 +58,7 @@ test('a test does not start without memory for it', () => {
 test.each([
   ['hhlhlhll', [2, 4, 6, 7, 0, 1, 3, 5]],
   ['hqlhq', [2, 1, 4, 0, 3]],
-  ['hlllllllllhlql', [1, 2, 3, 4, 5, 6, 7, 8, 9, 0, 11, 13, 12, 10]],
+  ['hllllllllllllhlql', [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 0, 14, 16, 15, 13]],
 ])('the light tests of %s go first, and then the quiet ones', async (letters, expected) => {
   const order = inStartingOrder(letters.split(''), async (one) => ({
     place: { reserves: one === 'l' ? LIGHT : HEAVY },

@@ -3,7 +3,7 @@ import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OVERLOADED } from '../judge/overload.ts';
 import { defaultRate } from '../plan/create-plan.ts';
-import { LIGHT_RATE } from '../plan/swarm/swarm-kind.ts';
+import { LIGHT_RATE, REAL_CYCLE } from '../plan/swarm/swarm-kind.ts';
 import type { Plan } from '../record/plan.ts';
 import { idleShareMeter } from '../support/time-real.ts';
 
@@ -39,21 +39,19 @@ export function placeOf({ runtime, nodes, phases }: Pick<Plan, 'runtime' | 'node
   return { reserves: nodes.length === 1 && rate <= defaultRate ? 1 : HEAVY_PROCESSORS };
 }
 
-/** Tests change their order only within groups of this size, so that a long swarm does not put off all heavy tests. */
-const GROUP = 10;
-
 /**
- * Yields the tests of a swarm in the order in which they should start, each with its index in `tests`. In each group, the
+ * Yields the tests of a swarm in the order in which they should start, each with its index in `tests`. In each cycle, the
  * light tests go first, because several at once find most bugs sooner than a heavy one. Next come the quiet tests, which
- * run only maintenance commands, and so complete more operations than those whose nodes are often down.
+ * run only maintenance commands, and so complete more operations than those whose nodes are often down. No test
+ * leaves its cycle, so that a long swarm does not put off all heavy tests.
  */
 export async function* inStartingOrder<T>(
   tests: readonly T[],
   describe: (test: T) => Promise<{ readonly place: Place; readonly isQuiet: boolean }>,
 ): AsyncGenerator<{ readonly number: number; readonly test: T; readonly place: Place }> {
-  for (let first = 0; first < tests.length; first += GROUP) {
+  for (let first = 0; first < tests.length; first += REAL_CYCLE) {
     const postponed = [];
-    for (const [i, test] of tests.slice(first, first + GROUP).entries()) {
+    for (const [i, test] of tests.slice(first, first + REAL_CYCLE).entries()) {
       const next = { number: first + i, test, ...(await describe(test)) };
       if (next.place?.reserves === 0) yield next;
       else postponed.push(next);

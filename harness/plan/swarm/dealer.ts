@@ -5,7 +5,7 @@ type Hand = Map<string, unknown>;
 
 /**
  * Chooses the settings of successive tests so that a few tests cover many combinations. A swarm on real nodes has time
- * for only about ten tests, and independent random choices would often omit a value, or repeat the same combination.
+ * for only a few tests, and independent random choices would often omit a value, or repeat the same combination.
  *
  * The choices of a setting are dealt like a deck of cards: no entry of the list is used again until all entries have
  * been used. A value that is listed twice is therefore chosen twice as often. Among the remaining entries, the dealer

@@ -6,6 +6,7 @@ import { isSwarm } from '../parse.ts';
 import { seedOf, TIME_MS, type TestOptions } from '../test-options.ts';
 import { kit } from './kinds.ts';
 import { stepsOf, type SwarmPosition } from './role.ts';
+import { REAL_CYCLE } from './swarm-kind.ts';
 
 /** The approximate duration of an ordinary test in a simulated swarm. */
 export const SIMULATED_TEST_MS = 15_000;
@@ -45,7 +46,7 @@ const SEED_STEP = 1_000_003;
 /** Returns the seed of a test in a swarm on real nodes. The first test uses the swarm's own seed. */
 export const realSeedAt = ({ seed, number }: SwarmPosition): number => (seed + number * SEED_STEP) % 2 ** 32;
 
-/** The tests among every ten that have outages, counting from 0. They take longest, so they must not be the last. */
+/** The tests of every cycle that have outages, counting from 0. They take longest, so they must not be the last. */
 const WITH_OUTAGES = [1, 5];
 
 /**
@@ -54,7 +55,7 @@ const WITH_OUTAGES = [1, 5];
  * test.
  *
  * Lengthening a swarm adds tests without changing the seeds and purposes of the earlier tests. Unless `outages` is
- * given, only two of every ten tests check for lasting damage by killing each node in turn,
+ * given, only two tests of every cycle check for lasting damage by killing each node in turn,
  * because that check is slow.
  */
 export function divideRealSwarm(options: TestOptions): readonly TestOptions[] {
@@ -69,7 +70,7 @@ export function divideRealSwarm(options: TestOptions): readonly TestOptions[] {
       position,
       time: Math.round(ms / slots),
       seed: realSeedAt(position),
-      outages: options.outages ?? WITH_OUTAGES.includes(number % 10),
+      outages: options.outages ?? WITH_OUTAGES.includes(number % REAL_CYCLE),
     };
   });
 }

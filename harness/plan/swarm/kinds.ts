@@ -6,7 +6,7 @@ import { whySkipped } from '../skipped-faults.ts';
 import { drawByRole, drawCommon, drawForOneServer } from './draw-faults.ts';
 import { TOUR_PARTS, type SwarmStep } from './role.ts';
 import { applicationTimeMs } from './schedule-application.ts';
-import type { Shape, SwarmKind } from './swarm-kind.ts';
+import { REAL_CYCLE, type Shape, type SwarmKind } from './swarm-kind.ts';
 
 const times = (count: number, step: SwarmStep): readonly SwarmStep[] =>
   Array.from({ length: count }, () => step);
@@ -84,7 +84,7 @@ export const programs: SwarmKind = {
 const REAL: Shape = { nodes: [3, 3, 5], clients: anyClients };
 
 /**
- * A real cluster has time for only about ten tests, which therefore include a whole tour and several mixes. Operations
+ * A real cluster has time for only a few tests, which therefore include a whole tour and several mixes. Operations
  * are expensive and faults are cheap, so most tests are light. The first is not, because some races between
  * operations need the full rate.
  */
@@ -103,6 +103,9 @@ export const realCluster: SwarmKind = {
     'light tour',
     'light mix',
     'light tour',
+    'light mix',
+    'light scenario',
+    'light mix',
   ],
   any: { scenario: 0.65, tour: 0 },
   tourPart: (index) => ({ part: index % 4, parts: 4 }),
@@ -117,7 +120,7 @@ export const realCluster: SwarmKind = {
 export const oneServer: SwarmKind = {
   ...realCluster,
   title: 'A single real server',
-  cycle: ['mix', ...times(9, 'light mix')],
+  cycle: ['mix', ...times(REAL_CYCLE - 1, 'light mix')],
   // With many clients, transactions mostly wait for each other, and few of them commit.
   shapes: {
     other: { ...REAL, clients: (_, hasTransactions) => (hasTransactions ? [4, 8, 8, 20] : anyClients()) },

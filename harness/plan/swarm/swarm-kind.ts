@@ -55,6 +55,12 @@ export interface TestToDraw {
   readonly hasTransactions?: boolean | undefined;
 }
 
+/**
+ * The number of tests after which the order of a swarm on real nodes repeats. The first runs alone. The other twelve take
+ * about equally long, so they keep a machine busy to the end whether it runs two, three, four or six at a time.
+ */
+export const REAL_CYCLE = 13;
+
 /** The highest rate of a light test on real nodes, in operations per second. */
 export const LIGHT_RATE = 50;
 /**
