@@ -72,7 +72,8 @@ mariadb-install-db --no-defaults --datadir="$PWD/initial" --tmpdir="$PWD" --inno
  * server does.
  *
  * A server that is receiving a state transfer aborts on purpose if its donor leaves the group, and relies on systemd to
- * restart it. Only in that case does the whole script run again, so every other abort is still reported as a crash.
+ * restart it. If only the connection to the donor breaks, it leaves the group and asks for a restart. In these two cases the
+ * whole script runs again. Every other failure is left for the test to report, including a transfer of damaged data.
  */
 export const SUPERVISE = `
 set +e
@@ -86,7 +87,12 @@ while :; do
     printf %s "$line" >&2
     ((status > 128)) && kill -0 $pid 2> /dev/null || break
   fi
-  [[ $line == *'State transfer cannot be completed, need to abort'* ]] && lost_donor=1
+  case $line in
+    *checksum* | *'WS version'*) ;;
+    *'State transfer cannot be completed, need to abort'*) lost_donor=1 ;;
+    *'node restart required: IST receiver reported failure'*) lost_donor=1 ;;
+    *'-> CLOSED'*) [[ $lost_donor ]] && kill -KILL $pid ;;
+  esac
 done
 wait $pid
 status=$?

@@ -79,11 +79,12 @@ export default defineSystem({
   admin: adminOf(GALERA, { atLeader: false }),
   verify: verifierOf((node, { signal }) => connectTo(GALERA, node, { options: {} }, signal)),
   clients,
-  // With triggers, a failed statement is known to make the servers diverge, which would hide every other bug.
+  // A rollback to a savepoint is known to make the servers diverge, and so is a failed statement with triggers. That would
+  // hide every other bug.
   forms: (options, workload) =>
-    mysqlForms(options, workload).filter(
-      (name) => name !== 'failed-statement' || options['constraints'] !== 'triggers',
-    ),
+    mysqlForms(options, workload)
+      .filter((name) => name !== 'rollback-to-savepoint')
+      .filter((name) => name !== 'failed-statement' || options['constraints'] !== 'triggers'),
   promises: ({ isolation }, workload) =>
     workload === 'list-append' && isolation === 'read-committed' ? [isolation] : [],
   // A swarm uses only these workloads, because Galera is expected to fail the others. Transactions on different servers
