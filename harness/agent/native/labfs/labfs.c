@@ -94,7 +94,8 @@ static void fs_lookup(fuse_req_t request, fuse_ino_t parent, const char *name) {
     lock();
     int error = look_up(parent, name, false, &entry);
     unlock();
-    reply_entry(request, error, &entry);
+    /* Unlike an error, an entry without a file lets the kernel cache that the name is missing. */
+    reply_entry(request, error == -ENOENT ? 0 : error, &entry);
 }
 
 static void fs_forget(fuse_req_t request, fuse_ino_t id, uint64_t count) {
