@@ -41,6 +41,7 @@ export class ConcurrentTests implements AsyncDisposable {
   readonly #freeBytes = process.availableMemory();
   readonly #failed = new AbortController();
   readonly #expectedUse: ExpectedUse;
+  #latestStartMs = 0;
 
   /**
    * @param observer It receives the progress of the oldest running test, and everything else from all tests.
@@ -101,7 +102,9 @@ export class ConcurrentTests implements AsyncDisposable {
     const usage = {
       reserved: this.#running.map(({ place }) => place?.reserves ?? Infinity),
       starting: this.#starting,
+      startMs: this.#latestStartMs,
       processorsPerTest: this.#expectedUse.perTest,
+      measuredTests: this.#expectedUse.measuredTests,
       loadPerProcessor: (loadavg()[0] ?? 0) / cpus().length,
       freeBytes,
       usedBytes: this.#freeBytes - freeBytes,
@@ -117,6 +120,7 @@ export class ConcurrentTests implements AsyncDisposable {
         ? undefined
         : (this.#children.find((one) => isFree(one) && !one.call.$closed) ?? this.#newChild(request));
     const starting = new DisposableStack();
+    starting.adopt(performance.now(), (began) => (this.#latestStartMs = performance.now() - began));
     if (child) starting.use(waitingFor('the next test to start'));
     const test: RunningTest = { request, place, child, starting, ended: Promise.resolve() };
     this.#running.push(test);

@@ -32,6 +32,17 @@ test.each([
   expect(hasRoom(2, usage, LIGHT)).toBe(expected);
 });
 
+test.each([
+  ['may begin if a core is free', 2, [LIGHT, LIGHT], 0, true],
+  ['may not begin otherwise', 2, [LIGHT, LIGHT, LIGHT], 0, false],
+  ['does not join another on two cores', 2, [LIGHT, LIGHT], 1, false],
+  ['joins another on four cores', 4, [LIGHT, LIGHT], 1, true],
+])('a long start %s', (_, processors, reserved, starting, expected) => {
+  const usage = { reserved, starting, processorsPerTest: 0.4, usedBytes: GB, freeBytes: 8 * GB };
+  expect(hasRoom(processors, { ...usage, startMs: 3000 }, LIGHT)).toBe(true);
+  expect(hasRoom(processors, { ...usage, startMs: 25_000 }, LIGHT)).toBe(expected);
+});
+
 test('a large machine is measured too, because other programs may be using it', () => {
   const usage = { starting: 0, processorsPerTest: undefined, usedBytes: GB, freeBytes: 64 * GB };
   expect(hasRoom(64, { ...usage, reserved: [LIGHT, LIGHT] }, LIGHT)).toBe(false);
@@ -45,6 +56,13 @@ test.each([
 ])('%s', (_, loadPerProcessor, processorsPerTest, expected) => {
   const usage = { reserved: [LIGHT, LIGHT], starting: 0, usedBytes: GB, freeBytes: 8 * GB };
   expect(hasRoom(2, { ...usage, loadPerProcessor, processorsPerTest }, LIGHT)).toBe(expected);
+});
+
+test('the load average is charged to the tests that have just ended too', () => {
+  const usage = { reserved: [LIGHT, LIGHT], starting: 0, usedBytes: GB, freeBytes: 8 * GB };
+  expect(hasRoom(2, { ...usage, loadPerProcessor: 6, processorsPerTest: 0.7, measuredTests: 3 }, LIGHT)).toBe(
+    true,
+  );
 });
 
 test('a test does not start without memory for it', () => {
@@ -77,6 +95,23 @@ function estimateOf(tests: number, busy: readonly number[]): number | undefined 
 test('a moment in which the tests are idle hardly lowers what is expected of them', () => {
   expect(estimateOf(2, [0.4])).toBeUndefined();
   expect(estimateOf(2, [1.8, 1.8, 1.8, 1.8, 1.8, 1.8, 0.4])).toBeCloseTo(0.8);
+});
+
+test('two idle tests make room for two more, and a fifth waits until those have been measured', () => {
+  const use = new ExpectedUse(2);
+  const admits = (length: number): boolean => {
+    const { perTest: processorsPerTest, measuredTests } = use;
+    const reserved = Array.from({ length }, () => LIGHT);
+    return hasRoom(
+      2,
+      { reserved, starting: 0, processorsPerTest, measuredTests, usedBytes: GB, freeBytes: 8 * GB },
+      LIGHT,
+    );
+  };
+  for (const tests of [2, 2, 2, 4, 4]) use.add(0.1 * tests, tests);
+  expect([2, 3, 4].map(admits)).toEqual([true, true, false]);
+  use.add(0.4, 4);
+  expect(admits(4)).toBe(true);
 });
 
 test.each([3, 4, 5, 8])('if %i tests saturate the cores, the first that ends is not replaced', (tests) => {

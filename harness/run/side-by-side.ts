@@ -14,6 +14,8 @@ import { idleShareMeter } from '../support/time-real.ts';
 export const HEAVY_PROCESSORS = 4;
 /** The share of the cores that tests may use while the load average is high. */
 const CROWDED_SHARE = 0.85;
+/** A start that takes longer than this, in milliseconds, would delay the other tests for much of their duration. */
+const LONG_START_MS = 12_000;
 /** The memory that must remain free, in bytes. */
 const SPARE_BYTES = 2 ** 30;
 /** How long the use of the cores is measured, in milliseconds. */
@@ -66,8 +68,12 @@ export interface Usage {
   readonly reserved: readonly number[];
   /** How many of the running tests have not begun their load, and so do not use their full share yet. */
   readonly starting: number;
+  /** How long the latest test needed to begin its load, in milliseconds. */
+  readonly startMs?: number;
   /** The average number of cores that a test uses once it has begun its load, if that has been measured. */
   readonly processorsPerTest: number | undefined;
+  /** The number of tests that were running when that was measured. By default, it is the present number. */
+  readonly measuredTests?: number;
   /** The machine's load average divided by its number of cores. It is 0 if the operating system reports none. */
   readonly loadPerProcessor?: number;
   readonly usedBytes: number;
@@ -84,15 +90,22 @@ export interface Usage {
 export function hasRoom(processors: number, usage: Usage, reserves: number): boolean {
   const { reserved, starting, processorsPerTest = 1, loadPerProcessor = 0, usedBytes, freeBytes } = usage;
   const { length } = reserved;
+  const { measuredTests = length, startMs = 0 } = usage;
   const isNextLight = reserves === 0;
   if (length === 0) return true;
   if (usage.processorsPerTest === undefined && (length > 1 || !isNextLight)) return false;
+  // A few tests may all be idle while they are measured, so their number at most doubles before the next measurement.
+  if (length >= 2 * measuredTests) return false;
   // Servers with many threads delay each other greatly once the cores are saturated, so some CPU time must stay free.
   // The load average alone cannot decide this, because it stays high for a minute after tests have ended.
-  const isCrowded = length > 1 && (loadPerProcessor * (length + 1)) / length >= OVERLOADED;
+  const isCrowded =
+    length > 1 && (loadPerProcessor * (length + 1)) / Math.max(length, measuredTests) >= OVERLOADED;
   if (isCrowded && (length + 1) * processorsPerTest > CROWDED_SHARE * processors) return false;
   // A start keeps a core busy.
   if (starting >= (isNextLight ? processors : 1)) return false;
+  // A long start needs a core of its own, and may take a second one, because its nodes initialize their data in parallel.
+  if (startMs > LONG_START_MS && (length - starting) * processorsPerTest + 2 * starting + 1 > processors)
+    return false;
   // A slight delay does no harm, so a light test may start if half of its expected CPU time is free. With many tests, the
   // errors of the estimate add up, so all of that time must be free.
   const needed = isNextLight ? processorsPerTest / (length < 2 * processors ? 2 : 1) : reserves;
@@ -114,7 +127,7 @@ const SATURATED = { share: 0.95, factor: 1.25 };
  */
 export class ExpectedUse {
   readonly #processors: number;
-  readonly #samples: number[] = [];
+  readonly #samples: { readonly perTest: number; readonly tests: number }[] = [];
 
   constructor(processors: number) {
     this.#processors = processors;
@@ -124,13 +137,21 @@ export class ExpectedUse {
   add(busyProcessors: number, tests: number): void {
     // The more the tests starve each other, the less each of them appears to use.
     const factor = busyProcessors >= SATURATED.share * this.#processors ? SATURATED.factor : 1;
-    if (this.#samples.push((factor * busyProcessors) / tests) > SAMPLES.most) this.#samples.shift();
+    if (this.#samples.push({ perTest: (factor * busyProcessors) / tests, tests }) > SAMPLES.most)
+      this.#samples.shift();
   }
 
   /** The number of cores, or undefined if there are too few measurements. */
   get perTest(): number | undefined {
     const { length } = this.#samples;
-    return length < SAMPLES.least ? undefined : this.#samples.reduce((sum, one) => sum + one) / length;
+    return length < SAMPLES.least
+      ? undefined
+      : this.#samples.reduce((sum, one) => sum + one.perTest, 0) / length;
+  }
+
+  /** The greatest number of running tests for which there are enough measurements, if any. */
+  get measuredTests(): number | undefined {
+    return this.#samples.toSorted((a, b) => b.tests - a.tests)[SAMPLES.least - 1]?.tests;
   }
 
   clear(): void {
