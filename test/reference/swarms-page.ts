@@ -29,7 +29,7 @@ function sizes(kind: SwarmKind, role: SwarmRole): string {
   return [
     choices(nodes),
     choices(nodes.flatMap((count) => clients?.(count, false) ?? [])),
-    role.isLight ? `at most ${LIGHT_RATE}` : choices(rates, 'the system’s'),
+    role.isLight ? `at most ${choices(rates, '')}` : choices(rates, 'the system’s'),
   ].join(' | ');
 }
 

@@ -183,7 +183,7 @@ test('most tests on real nodes are light, unless the workload needs the full loa
     return await Promise.all(tests.map(async (one) => (await drawOptions(etcd, one, one.seed ?? 0)).rate));
   };
   for (const nodes of [1, 3]) {
-    expect(await ratesOf({ nodes, workload: 'set' })).toEqual([undefined, 50, 50, 50]);
+    expect(await ratesOf({ nodes, workload: 'set' })).toEqual([undefined, 40, 40, 40]);
     for (const workload of ['list-append', 'counter'])
       expect(new Set(await ratesOf({ nodes, workload }))).toEqual(new Set([undefined]));
     expect(new Set(await ratesOf({ nodes, workload: 'set', rate: 200 }))).toEqual(new Set([200]));

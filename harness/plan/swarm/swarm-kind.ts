@@ -61,13 +61,13 @@ export interface TestToDraw {
  */
 export const REAL_CYCLE = 13;
 
-/** The highest rate of a light test on real nodes, in operations per second. */
+/** The highest rate at which a test on real nodes counts as light, in operations per second. */
 export const LIGHT_RATE = 50;
 /**
  * The load of a light test. It has few clients, because a fault leaves each blocked client with an unknown outcome, and
- * too many of those among few operations would make the test undecided.
+ * too many of those among few operations would make the test undecided. Most of its CPU time is proportional to the rate.
  */
-const LIGHT: Partial<Shape> = { clients: (nodes) => [nodes + 3], rates: [LIGHT_RATE], isFrugal: true };
+const LIGHT: Partial<Shape> = { clients: (nodes) => [nodes + 3], rates: [40], isFrugal: true };
 
 /** Returns the shape of a test that has the given role. */
 export function shapeOf({ shapes }: SwarmKind, { faults, turn, isLight }: SwarmRole): Shape {
