@@ -15,6 +15,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import { connectTo, encode } from '../docker/products/etcd/api.ts';
+import { SCHEMA } from '../docker/products/postgresql/clients.ts';
 import { FIND_PROGRAMS, initialize } from '../docker/products/postgresql/start.ts';
 import { parseDuration } from '../harness/plan/parse.ts';
 import { compose } from '../harness/provision/docker/compose/program.ts';
@@ -40,13 +41,13 @@ const TICKS = 100;
 const machineSeconds = (): number =>
   cpus().reduce((sum, { times: { user, nice, sys, irq } }) => sum + user + nice + sys + irq, 0) / 1000;
 
-/** Returns the CPU time that all running processes of Node, Perl and labfs have used, in seconds. */
-function labrysSeconds(): number {
+/** Returns the CPU time that all running processes with a matching name have used, in seconds. */
+function secondsOf(names: RegExp): number {
   return globSync('/proc/[0-9]*/stat').reduce((sum, file) => {
     try {
       const [, name = '', rest = ''] = /\((.*)\) (.*)/.exec(readFileSync(file, 'utf8')) ?? [];
       const [user, system] = rest.split(' ').slice(11, 13);
-      return /^(node|MainThread|perl|labfs)/.test(name) ? sum + (Number(user) + Number(system)) / TICKS : sum;
+      return names.test(name) ? sum + (Number(user) + Number(system)) / TICKS : sum;
     } catch {
       return sum;
     }
@@ -74,7 +75,8 @@ async function labrys(checkout: string, test: string, limitMs = 0) {
       text,
       wall: (performance.now() - began) / 1000,
       machine: machineSeconds(),
-      own: labrysSeconds(),
+      own: secondsOf(/^(node|MainThread|perl|labfs)/),
+      labfs: secondsOf(/^labfs/),
     });
   const { stdout, durationMs, timedOut } = await child;
   const tests = globSync(join(results.path, '2*/result.json')).map(
@@ -94,12 +96,13 @@ const overheadOf =
     const test = `${system} -w register --nemesis slow-disk:one --time 25s --seed ${seed}`;
     const { result, lines } = await labrys(checkout, test);
     assert.equal(result.verdict, 'pass', result.sentence);
-    const [from, to] = lines.flatMap(({ text, own }) => {
+    const [from, to] = lines.flatMap(({ text, own, labfs }) => {
       const ok = /^ +[12]\d s {2}main +(\d+) ok/.exec(text)?.[1];
-      return ok === undefined ? [] : { own, ok: Number(ok) };
+      return ok === undefined ? [] : { own, labfs, ok: Number(ok) };
     });
     assert.ok(from && to);
-    return `${((1000 * (to.own - from.own)) / (to.ok - from.ok)).toFixed(2)} ms of CPU time per operation`;
+    const ms = (of: 'own' | 'labfs'): string => ((1000 * (to[of] - from[of])) / (to.ok - from.ok)).toFixed(2);
+    return `${ms('own')} ms of CPU time per operation, of which labfs takes ${ms('labfs')} ms`;
   };
 
 const MEASUREMENTS: Record<string, Measurement> = {
@@ -128,7 +131,7 @@ const MEASUREMENTS: Record<string, Measurement> = {
     const [from, to] = [ANNOUNCED, LOAD_BEGINS].map((line) => lines.findLast(({ text }) => line.test(text)));
     return `${((to?.machine ?? NaN) - (from?.machine ?? NaN)).toFixed(1)} s of CPU time for the second start`;
   },
-  // Three servers start from copies of a database, without labfs, networks of their own, replication or tables.
+  // A primary and two standbys start from copies of a database and get the plain tables, without labfs or networks of their own.
   async 'start-floor'() {
     using data = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
     const run = (script: string) =>
@@ -141,9 +144,14 @@ const MEASUREMENTS: Record<string, Measurement> = {
       await run(`
         for n in 1 2 3; do
           cp -a initial $n
+          if ((n > 1)); then
+            echo "primary_conninfo = 'user=postgres host=$PWD/1'" >> $n/postgresql.auto.conf
+            touch $n/standby.signal
+          fi
           pg_ctl start -D $n -l $n.log -o "-h '' -k $PWD/$n"
-          psql -h $PWD/$n -U postgres -c CHECKPOINT
-        done`);
+        done
+        psql -h $PWD/1 -U postgres -v ON_ERROR_STOP=1 -c '${SCHEMA.join(';')}' -c CHECKPOINT
+        for n in 2 3; do until psql -h $PWD/$n -U postgres -c 'TABLE ids'; do sleep 0.1; done; done`);
       return `${(machineSeconds() - before).toFixed(1)} s of CPU time`;
     } finally {
       await run('\nfor n in 1 2 3; do pg_ctl stop -D $n; done');
@@ -169,25 +177,31 @@ const MEASUREMENTS: Record<string, Measurement> = {
   },
   'overhead-etcd': overheadOf('etcd'),
   'overhead-postgresql': overheadOf('postgresql'),
-  // The least that any program in Node needs: it sends requests at the same rate, and neither records nor checks them.
+  // The least that any program in Node needs: it sends batches of requests to three members at the same rate,
+  // without labfs, and neither records nor checks them.
   async 'overhead-floor'() {
     using data = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
-    const address = '127.0.0.1:23791';
-    const urls = [
-      '--listen-client-urls',
-      `http://${address}`,
-      '--advertise-client-urls',
-      `http://${address}`,
-    ];
-    const etcd = execa('etcd', ['--data-dir', data.path, ...urls], { reject: false, stdio: 'ignore' });
-    const clients = Array.from({ length: 20 }, () => connectTo(address));
+    const numbers = [0, 1, 2];
+    const cluster = numbers.map((n) => `n${n}=http://127.0.0.1:2381${n}`).join();
+    const members = numbers.map((n) => {
+      const [client, peer] = [`http://127.0.0.1:2379${n}`, `http://127.0.0.1:2381${n}`];
+      return execa({
+        cwd: data.path,
+        reject: false,
+        stdio: 'ignore',
+      })`etcd --name n${n} --initial-cluster ${cluster}
+        --listen-client-urls ${client} --advertise-client-urls ${client}
+        --listen-peer-urls ${peer} --initial-advertise-peer-urls ${peer}`;
+    });
+    const clients = Array.from({ length: 20 }, (_, i) => connectTo(`127.0.0.1:2379${i % 3}`));
     const { signal } = new AbortController();
     const send = async (count: number): Promise<void> => {
       const replies = [];
       for (let i = 0; i < count; i++) {
-        const body = { key: encode(`x${i % 30}`), value: encode(String(i)) };
-        replies.push(clients[i % clients.length]!.request('kv/put', body, signal));
-        await sleep(3);
+        const key = encode(`x${i % 31}`);
+        const [path, body] = i % 2 ? ['kv/range', { key }] : ['kv/put', { key, value: encode(String(i)) }];
+        replies.push(clients[i % clients.length]!.request(path, body, signal));
+        if (i % 6 === 0) await sleep(20);
       }
       await Promise.all(replies);
     };
@@ -200,8 +214,8 @@ const MEASUREMENTS: Record<string, Measurement> = {
       return `${((user + system) / 1000 / 3000).toFixed(2)} ms of CPU time per operation`;
     } finally {
       for (const client of clients) client.close();
-      etcd.kill();
-      await etcd;
+      for (const member of members) member.kill('SIGKILL');
+      await Promise.all(members);
     }
   },
 };
