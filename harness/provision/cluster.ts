@@ -1,9 +1,11 @@
 import { isIPv6 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { NODE_FOLDER } from '../agent/disk/node-disk.ts';
 import type { ClusterSpec, Capability, Cluster, Member, Network, Node, Recipe, Runtime } from '../runtime.ts';
 import { AssertionFiles } from './assertion-files.ts';
 import { diskDataIn, mountDisk } from './disk.ts';
 import { filteredLinks } from './filtered-links.ts';
+import { copyInitialData } from './initial-data.ts';
 import { SandboxNetwork, type NodeEnd } from './network.ts';
 import { byPort, ExistingNode, SandboxedNode, type NodeRequest } from './node.ts';
 import { nodeFolder } from './output.ts';
@@ -134,7 +136,11 @@ async function startNodes(
   const members = membersAt(spec, sandboxes);
   const recipes = members.map((self) => spec.recipe(self, members));
   // Copy one node's data at a time, so that the data is created only once.
-  for (const [i, sandbox] of sandboxes.entries()) await sandbox.copyInitialData?.(recipes[i] as Recipe);
+  for (const [i, { name, folders, copierTo }] of sandboxes.entries()) {
+    // The copy goes straight into the directory that backs a fault-injecting disk, which is many times faster.
+    const copier = copierTo?.(failingDisks ? `${folders.data}/${NODE_FOLDER}` : folders.data);
+    if (copier) await copyInitialData(name, recipes[i] as Recipe, copier, spec, signal);
+  }
   const nodes = await eachOf(requests, async (request, i) => {
     const { sandbox } = request;
     const [member, recipe] = [members[i] as Member, recipes[i] as Recipe];

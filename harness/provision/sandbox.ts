@@ -1,5 +1,6 @@
 import type { ExitStatus, NodeDisk, Recipe, Release } from '../runtime.ts';
 import type { ClientRelay } from './client-relay.ts';
+import type { DataCopier } from './initial-data.ts';
 import type { Machine, Start } from './machine.ts';
 import type { NodeEnd } from './network.ts';
 import type { RunningContainer } from './processes.ts';
@@ -42,8 +43,8 @@ export interface Sandbox extends NodeEnd {
    * be started.
    */
   prepare?(recipe: Recipe): Promise<Recipe>;
-  /** Puts a copy of {@link Recipe.initialData} into the data directory. Call it before a disk is mounted there. */
-  copyInitialData?(recipe: Recipe): Promise<void>;
+  /** Returns the means of copying {@link Recipe.initialData} into a directory, if the sandbox supports that. */
+  readonly copierTo?: (folder: string) => DataCopier;
   /**
    * The container for the node's new version, if that version uses a different image. It shares the network namespace
    * and the data directory with the original container.

@@ -13,6 +13,7 @@ import { connect, type Engine } from './engine/engine.ts';
 import { removeRun } from './engine/remove.ts';
 import { imageId } from './image/base-image.ts';
 import { ensureImage, imageOf, type ContainerImageRequest } from './image/image.ts';
+import { copierTo } from './initial-data.ts';
 import { createBridgeNetwork } from './network/bridge-network.ts';
 import { clientsOnEngine } from './network/clients.ts';
 
@@ -114,7 +115,15 @@ async function findSandboxes(
       sharesData: next !== undefined,
     });
     const container = await enterContainer(machine.agent, name, { id, pid });
-    const sandbox = { name, machine, clients, ...found, container, relay };
+    const sandbox: Sandbox = {
+      name,
+      machine,
+      clients,
+      ...found,
+      container,
+      relay,
+      copierTo: (data) => copierTo(data, docker, { id, name, image }),
+    };
     if (next === undefined) return sandbox;
     const second = await startContainer({ ...common, name, image: next, folder, beside: id });
     return {

@@ -1,7 +1,6 @@
 import { mkdirSync, statSync, symlinkSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { agentScript } from '../../agent/agent.ts';
-import { NODE_FOLDER } from '../../agent/disk/node-disk.ts';
 import { commandPath } from '../../support/command-path.ts';
 import { EnvironmentError, UsageError } from '../../errors.ts';
 import { missingCommand } from '../../support/missing-command.ts';
@@ -16,7 +15,7 @@ import { registerRun } from '../run-registry.ts';
 import { readProc } from '../supported-capabilities.ts';
 import { reasonsFrom, tryCapabilities } from '../try-capabilities.ts';
 import { insideNamespace } from './enter-namespace.ts';
-import { copyInitialData } from './initial-data.ts';
+import { copierTo } from './initial-data.ts';
 import { createLocalNetwork, maxNodes } from './network.ts';
 import { thisMachine } from './this-machine.ts';
 
@@ -48,7 +47,7 @@ const describeMachine = async (): Promise<unknown> => [
   )),
 ];
 
-const findSandboxes: FindSandboxes = async (spec, resources, signal) => {
+const findSandboxes: FindSandboxes = async (spec, resources) => {
   const { run, folder, nodes, log } = spec;
   if (!insideNamespace()) {
     throw new EnvironmentError(
@@ -75,10 +74,7 @@ const findSandboxes: FindSandboxes = async (spec, resources, signal) => {
     const container = { id: pid, pid: Number(pid), started: Number(started) };
     const start: Start = (command) => machine.startProgram(['programs/hold.pl', hold, '--', ...command]);
     const prepare = async (recipe: Recipe): Promise<Recipe> => ({ ...recipe, command: resolved(recipe) });
-    // The copy goes straight into the directory that backs a fault-injecting disk, which is many times faster.
-    const copy = (recipe: Recipe): Promise<void> =>
-      copyInitialData(recipe, spec.failingDisks ? join(data, NODE_FOLDER) : data, spec, signal);
-    return { ...node, machine, container, folders: { hold, data }, start, prepare, copyInitialData: copy };
+    return { ...node, machine, container, folders: { hold, data }, start, prepare, copierTo };
   });
   return { sandboxes, setCuts: (cuts) => network.tables.setCuts(cuts) };
 };

@@ -8,16 +8,25 @@ import { settledWithin } from './request-timeout.ts';
 /** How long to wait for a process to exit after its stdin has been closed. */
 const EXIT_TIMEOUT_MS = 500;
 
+interface ProcessOptions {
+  readonly hasInput?: boolean;
+  readonly cwd?: string;
+  /** Variables that are added to the container's environment. */
+  readonly env?: Readonly<Record<string, string>> | undefined;
+}
+
 /** Starts a command in a running container. */
 export async function startProcess(
   docker: Docker,
   container: Docker.Container,
   command: readonly string[],
-  { hasInput = true }: { readonly hasInput?: boolean } = {},
+  { hasInput = true, cwd, env }: ProcessOptions = {},
 ): Promise<RemoteProcess> {
   try {
     const exec = await container.exec({
       Cmd: [...command],
+      WorkingDir: cwd,
+      Env: env && Object.entries(env).map(([name, value]) => `${name}=${value}`),
       AttachStdin: hasInput,
       AttachStdout: true,
       AttachStderr: true,
