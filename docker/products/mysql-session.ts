@@ -20,8 +20,10 @@ const CONNECT_MS = 2_000;
  * `ER_CRASHED_ON_USAGE`, `ER_CRASHED_ON_REPAIR`, `ER_INDEX_CORRUPT`, `ER_INNODB_INDEX_CORRUPT` and `ER_TABLE_CORRUPT`.
  */
 const CORRUPTIONS = new Set<unknown>([1034, 1194, 1195, 1712, 1817, 1877]);
+/** The errors with which every product rolls a statement back because its snapshot is out of date. */
+const OUTDATED = ['ER_CHECKREAD', 'ER_TABLE_DEF_CHANGED'];
 /** The errors, other than a product's conflicts and rejections, that concurrent transactions cause without a fault. */
-const EXPECTED = ['ER_DUP_ENTRY', 'ER_CHECKREAD', 'ER_QUERY_INTERRUPTED', 'ER_TABLE_DEF_CHANGED'];
+const EXPECTED = [...OUTDATED, 'ER_DUP_ENTRY', 'ER_QUERY_INTERRUPTED'];
 
 /**
  * Describes the differences between products that speak the MySQL protocol. Errors are given as mysql2 error codes,
@@ -104,7 +106,7 @@ export async function connectTo(
       const { affectedRows, insertId } = result as { affectedRows: number; insertId: number };
       return Array.from({ length: affectedRows }, () => ({ id: insertId }));
     },
-    isRejection: (error) => [...conflicts, ...rejections].includes(codeOf(error)),
+    isRejection: (error) => [...conflicts, ...rejections, ...OUTDATED].includes(codeOf(error)),
     isConflict: (error) => conflicts.includes(codeOf(error)),
     isExpected: (error) => [...conflicts, ...rejections, ...EXPECTED].includes(codeOf(error)),
     isCorruption: (error) => CORRUPTIONS.has((error as { errno?: number }).errno),

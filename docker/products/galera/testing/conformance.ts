@@ -54,6 +54,19 @@ export function galeraConformance(runtime: Runtime, { thorough }: { readonly tho
     },
   );
 
+  test('a statement whose snapshot is out of date is a normal failure', async () => {
+    const [node, context] = [galera.node('n1'), galera.context()];
+    const database = ownServer(GALERA, { ...context, node, nodes: galera.nodes, process: 0 });
+    const run = (sql: string) => database.write(sql, [], context.signal);
+    const update = "UPDATE registers SET value = value + 1 WHERE name = 'outdated'";
+    await run("INSERT INTO registers (name, value) VALUES ('outdated', 0)");
+    await run('SET innodb_snapshot_isolation = ON');
+    await run('START TRANSACTION WITH CONSISTENT SNAPSHOT');
+    await queryOnce(GALERA, node, update, context, 10_000);
+    await expect.soft(run(update)).rejects.toThrow(NotApplied);
+    database.close();
+  });
+
   test('a killed server continues from its last transaction, and gets those that it has missed', async () => {
     const one = await galera.openClient(register, 'n1');
     await one.write(invocation('k', 7));
