@@ -280,7 +280,10 @@ async function checkPromotion(standby: Session, table: WorkloadTable, context: S
   const query: Query = (sql, values = []) => standby.query(sql, values, context.signal);
   const replayed = async () => (await query('SELECT pg_last_xact_replay_timestamp()::text AS at'))[0]?.['at'];
   const [last, before] = [await replayed(), await digestOf(query, table)];
-  await query('SELECT pg_promote()');
+  // A statement that waits for the promotion can block it with its own snapshot (findings/postgresql-promote-conflict.sh).
+  await query('SELECT pg_promote(wait => false)');
+  while ((await query('SELECT 1 WHERE pg_is_in_recovery()')).length > 0)
+    await context.time.sleep(50, context.signal);
   await query(`VACUUM ${table.name}`);
   const after = await digestOf(query, table);
   // An operation that timed out long ago may have been committed in the meantime.
