@@ -177,7 +177,7 @@ const MEASUREMENTS: Record<string, Measurement> = {
   },
   'overhead-etcd': overheadOf('etcd'),
   'overhead-postgresql': overheadOf('postgresql'),
-  // The least that any program in Node needs: it sends batches of requests to three members at the same rate,
+  // Labrys' HTTP client alone sends batches of requests to three members at the same rate,
   // without labfs, and neither records nor checks them.
   async 'overhead-floor'() {
     using data = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));

@@ -4,7 +4,7 @@ import { EnvironmentError, type Member, type Settings, usesImages } from 'labrys
 /** Maps each system user, such as `postgres`, to the Debian packages that create this user when they are installed. */
 const packages = { mysql: 'mariadb-server galera-4 rsync', postgres: 'postgresql' };
 
-/** The users that have been found. Every test builds its recipes several times, and starting `id` takes about 15 ms. */
+/** The users that have been found. Every test builds its recipes several times, and would otherwise start `id` each time. */
 const found = new Set<string>();
 
 function exists(user: string): boolean {
