@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { check } from '../check.ts';
 import type { Anomaly } from '../checker.ts';
 import { runs } from '../linearizable/testing/reference-comparison.ts';
-import { checkSessions, GUARANTEES } from '../sessions/sessions.ts';
+import { checkSessions, GUARANTEES, sessions } from '../sessions/sessions.ts';
 import { historyFromPicture } from '../testing/history-from-picture.ts';
 import { fractions, fromSimulation, type SimulatedTransaction } from '../testing/transaction-history.ts';
 import { causal, checkCausal } from './causal.ts';
@@ -136,6 +136,17 @@ test('a chain leaves out what its sessions did in between', async () => {
     'Session 1 read 2 from y (written in step 2).',
     'Then session 1 found nothing in x. But it already knew about step 1 through steps 2 and 3.',
   ]);
+});
+
+test('a chain shows how a session depends on the older write that it went back to', async () => {
+  const history = historyFromPicture(`
+    A |─ x: write 1 ─| |─ x: write 2 ─|
+    B                  |─ x: read → 1 ─| |─ y: write 3 ─|
+    C                                                     |─ y: read → 3 ─| |─ x: read → 2 ─| |─ x: read → 1 ─|`);
+  const { anomalies } = await check(history, sessions({ guarantees: ['writes follow reads'] }));
+  const [{ chain = [], operations }] = anomalies;
+  expect(chain.map(({ operation }) => operation)).toEqual(operations);
+  expect(chain[6].text).toContain('This step depends on step 1 through steps 3 to 5.');
 });
 
 test('a write of nothing is called a delete', async () => {

@@ -48,7 +48,7 @@ export type ChainModel =
  * A read (`micro`) that failed to return the write of transaction `skipped`, even though its session knew about that
  * write.
  */
-export interface SkippedWrite {
+export interface SkippedWrite extends Pick<MissedWrite, 'dependencies'> {
   readonly micro: number;
   readonly skipped: number;
   /**
@@ -66,15 +66,15 @@ export interface SkippedWrite {
 export function describeCycle(
   base: CausalBase,
   model: ChainModel,
-  steps: readonly (Pick<CausalStep, 'from' | 'to' | 'micro'> & Pick<SkippedWrite, 'path'>)[],
+  steps: readonly (Pick<CausalStep, 'from' | 'to' | 'micro'> & Pick<SkippedWrite, 'path' | 'dependencies'>)[],
   constraints?: OrderConstraints,
 ): Anomaly {
   const rank = ({ from, to, micro }: (typeof steps)[number]): number =>
     micro ?? (readFrom(base, from, to) >= 0 ? -1 - to : -Infinity);
   const last = steps.indexOf(steps.reduce((best, step) => (rank(step) > rank(best) ? step : best)));
   const rotated = [...steps.slice(last + 1), ...steps.slice(0, last + 1)];
-  const skips = rotated.flatMap(({ from, micro, path }) =>
-    micro === undefined ? [] : { micro, skipped: from, path },
+  const skips = rotated.flatMap(({ from, micro, path, dependencies }) =>
+    micro === undefined ? [] : { micro, skipped: from, path, dependencies },
   );
   // Some edges of the cycle are ordering constraints that a read imposed. Cut the cycle at those edges, so that each
   // remaining stretch consists only of session order and reads-from.
@@ -139,8 +139,8 @@ function missedWrites(
 ): MissedWrite[] {
   const edgeOf = (from: number, to: number): number =>
     constraints ? findEdge(constraints.edges, 0, from, to) : -1;
-  const withPath = ({ micro, skipped, path }: SkippedWrite): MissedWrite => {
-    if (path) return { micro, path: withoutPassed(base, path) };
+  const withPath = ({ micro, skipped, path, dependencies }: SkippedWrite): MissedWrite => {
+    if (path) return { micro, path: withoutPassed(base, path), dependencies };
     const edge = edgeOf(skipped, base.source[micro]);
     const reader = transactionOf(base.txns, micro);
     return {

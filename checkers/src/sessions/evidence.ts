@@ -20,36 +20,32 @@ export function anomalyOf(
   model: ChainModel,
 ): Anomaly {
   const { base } = problem;
-  const reasons: number[] = [];
   const skips = demands.map(({ micro, skipped }, i) => {
     const [reader, source] = [transactionOf(base.txns, micro), base.source[micro]];
     let path = knowledgePath(problem, view, skipped, reader, true);
+    let reason: number[] = [];
     if (!path) {
       // No chain of dependencies leads from the write `skipped` to the reader, so the session knows about `skipped`
       // only from reading it earlier. The violation is that the session then read an older write, even though it must
       // already have known about that older write.
       const read = view.transactions.find((t) => view.has(t) && sourcesOf(problem, t).includes(skipped));
       path = [skipped, read as number, reader];
-      reasons.push(...(knowledgePath(problem, view, source, reader, false) ?? []));
+      reason = knowledgePath(problem, view, source, reader, false) ?? [];
     }
     const next = demands[(i + 1) % demands.length].skipped;
-    const onward = source < 0 ? [] : shortestPath(problem, order, source, [[writeOf(next)]]);
-    return { micro, skipped, path, onward: onward ?? [] };
+    const onward = source < 0 ? [] : (shortestPath(problem, order, source, [[writeOf(next)]]) ?? []);
+    return { micro, skipped, path, onward, dependencies: [onward, path, reason] };
   });
-  const anomaly =
-    skips.length === 1
-      ? describeStale(base, model, { ...skips[0], earlier: skips[0].onward })
-      : describeCycle(
-          base,
-          model,
-          skips.flatMap(({ micro, skipped, path, onward }) => [
-            { from: skipped, to: onward[0], micro, path },
-            ...onward.slice(1).map((to, i) => ({ from: onward[i], to, micro: undefined })),
-          ]),
-        );
-  const all = [...reasons, ...skips.flatMap(({ path, onward }) => [...path, ...onward])];
-  const ids = all.map((t) => base.txns.operation[t]);
-  return { ...anomaly, operations: [...new Set([...anomaly.operations, ...ids])] };
+  return skips.length === 1
+    ? describeStale(base, model, { ...skips[0], earlier: skips[0].onward })
+    : describeCycle(
+        base,
+        model,
+        skips.flatMap(({ micro, skipped, path, onward, dependencies }) => [
+          { from: skipped, to: onward[0], micro, path, dependencies },
+          ...onward.slice(1).map((to, i) => ({ from: onward[i], to, micro: undefined })),
+        ]),
+      );
 }
 
 function sourcesOf({ base }: Problem, t: number): number[] {

@@ -9,6 +9,11 @@ export interface MissedWrite {
   readonly micro: number;
   /** The path of transactions from the write to the reader, which shows how the session knew about the write. */
   readonly path: readonly number[];
+  /**
+   * Further paths that the proof relies on. A single session guarantee may need them, because it does not make every
+   * causal path a dependency. A path is shown only if it has a transaction that the proof would otherwise omit.
+   */
+  readonly dependencies?: readonly (readonly number[])[] | undefined;
 }
 
 /**

@@ -22,6 +22,8 @@ interface Chain extends Contradiction {
   readonly base: CausalBase;
   /** The transactions that prove the violation. The explanation presents them in this order, as numbered steps. */
   readonly members: readonly number[];
+  /** Those of the {@link MissedWrite.dependencies} that are shown. */
+  readonly dependencies: readonly (readonly number[])[];
 }
 
 /**
@@ -33,6 +35,12 @@ export function stepsOf(base: CausalBase, contradiction: Contradiction): ChainSt
   const { missed, earlier } = contradiction;
   const closed = missed.length === 0 ? [...earlier, earlier[0]] : earlier;
   const paths = [closed, ...missed.map(({ path }) => path)];
+  const dependencies = [];
+  for (const path of missed.flatMap((each) => each.dependencies ?? [])) {
+    if (new Set(path).isSubsetOf(new Set(paths.flat()))) continue;
+    dependencies.push(path);
+    paths.push(path);
+  }
   const reads = [
     ...paths.flatMap((path) => linksOf(path).map(([from, to]) => readFrom(base, from, to))),
     ...missed.map(({ micro }) => micro),
@@ -43,7 +51,7 @@ export function stepsOf(base: CausalBase, contradiction: Contradiction): ChainSt
   ];
   const micros = [...new Set([...reads, ...writes])].filter((m) => m >= 0).toSorted((a, b) => a - b);
   const members = missed.length === 0 ? earlier : causesFirst(base, paths.flat());
-  const chain = { ...contradiction, base, members };
+  const chain = { ...contradiction, base, members, dependencies };
   return members.map((t) =>
     stepOf(
       chain,
@@ -78,6 +86,9 @@ function stepOf(chain: Chain, t: number, micros: readonly number[]): ChainStep {
   const sentences = [
     `${follows ? 'Then session' : 'Session'} ${sessionOf(base, t)} ${joinNames(clauses) || 'continued'}${clauses.length > 1 ? ', in one operation' : ''}.`,
     ...(txns.outcome[t] === OK ? [] : ['It got no response, but the write took effect.']),
+    ...chain.dependencies
+      .filter((path) => path.at(-1) === t)
+      .map((path) => `This step depends on ${steps(chain, [path[0]])}${through(chain, path)}.`),
     ...own.map((each) => consequence(chain, each, micros)),
     ...(missed.length === 0 && t === members.at(-1)
       ? ['But step 1, which led to this step, had already read that value.']
