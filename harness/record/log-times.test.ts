@@ -2,7 +2,7 @@ import { appendFileSync, mkdirSync, mkdtempDisposableSync, readFileSync } from '
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { realTime } from '../support/time-real.ts';
 import { followLogs } from './log-times.ts';
 
@@ -35,4 +35,21 @@ test('the growth of a log is recorded with its time, up to the end', async () =>
   expect(entries().at(-1)).toMatchObject({ stdout: 4, stderr: 6 });
   const times = [before, ...entries().map((line) => line.time)];
   expect(times).toEqual(times.toSorted((a, b) => a - b));
+});
+
+test('a log that has been quiet is noticed without the periodic scan', async () => {
+  vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] });
+  onTestFinished(() => void vi.useRealTimers());
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'labrys-log-times-'));
+  const at = (name: string): string => join(folder.path, 'nodes', 'n1', name);
+  mkdirSync(at(''), { recursive: true });
+  for (const name of ['stdout.log', 'stderr.log', 'times.jsonl']) appendFileSync(at(name), '');
+  using _ = followLogs(folder.path, ['n1'], realTime());
+  for (const stream of ['stdout', 'stderr']) {
+    await sleep(200);
+    appendFileSync(at(`${stream}.log`), 'one\n');
+    const isRecorded = () => readFileSync(at('times.jsonl'), 'utf8').includes(`"${stream}":4`);
+    for (let tries = 0; tries < 200 && !isRecorded(); tries++) await sleep(10);
+    expect(isRecorded()).toBe(true);
+  }
 });

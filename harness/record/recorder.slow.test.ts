@@ -85,6 +85,20 @@ test('a closed recorder has written all events', () => {
   expect(readJsonl(readFileSync(join(folder, 'history.jsonl'))).history.length).toBe(10_000);
 });
 
+test('the last events before a pause are written without waiting for another event', async () => {
+  const folder = scratch();
+  // The clock stands still, so that the interval since the previous write never causes a write.
+  const recorder = openRecorder(folder, { ...realTime(), now: () => 0 });
+  const lines = () => readFileSync(join(folder, 'history.jsonl'), 'utf8').split('\n').length - 1;
+  for (const pauseMs of [0, 0, 250, 30, 250]) {
+    await realTime().sleep(pauseMs);
+    recorder.invoke(0, 'n1', 'read', 'x', undefined);
+    const index = recorder.end(0, 'ok', 'read', 'x', 1);
+    await expect.poll(lines, { timeout: 10_000 }).toBe(index + 1);
+  }
+  recorder.close();
+});
+
 test('a history is never overwritten', () => {
   const folder = scratch();
   openRecorder(folder, realTime()).close();

@@ -60,8 +60,10 @@ export interface Recorder {
   close(): void;
 }
 
-/** Buffered lines are written at this interval, so that a `kill -9` of the harness loses less than 100 ms. */
-const flushMs = 50;
+/** An event causes the buffered lines to be written if the previous write was at least this long ago. */
+const flushMs = 60;
+/** Otherwise, a timer writes them this long after the previous write, so that a `kill -9` loses less than 100 ms. */
+const idleFlushMs = 90;
 /** Buffered lines are also written as soon as they add up to this many characters. */
 const flushLength = 1 << 18;
 const syncMs = 1000;
@@ -84,10 +86,11 @@ export function openRecorder(folder: string, time: Time): Recorder {
   let closed = false;
 
   const flush = (now: number): void => {
-    flushed = now;
     if (buffered === '' || failure) return;
+    flushed = now;
     const bytes = Buffer.from(buffered);
     buffered = '';
+    flushTimer.refresh();
     try {
       for (let at = 0; at < bytes.length;) at += writeSync(fd, bytes, at);
       written += bytes.length;
@@ -99,7 +102,6 @@ export function openRecorder(folder: string, time: Time): Recorder {
   };
   const append = (line: string, now: number): void => {
     buffered += line;
-    // Check the flush interval here as well, because timers fire late under heavy load.
     if (now - flushed >= flushMs * 1e6 || buffered.length >= flushLength) flush(now);
     if (failure) throw failure;
   };
@@ -114,16 +116,21 @@ export function openRecorder(folder: string, time: Time): Recorder {
     });
   };
   // These are real timers even when time is simulated, because they guard against real crashes.
-  const timers = [setInterval(() => flush(time.now()), flushMs), setInterval(sync, syncMs)];
-  for (const timer of timers) timer.unref();
+  const flushTimer = setTimeout(() => {
+    // No timer is left if there is nothing to write, so the next event must be written at once.
+    flushed = -Infinity;
+    flush(time.now());
+  }, idleFlushMs).unref();
+  const syncTimer = setInterval(sync, syncMs).unref();
 
   return {
     ...eventWriter(time, append),
     close: () => {
       if (closed) return;
       closed = true;
-      timers.forEach(clearInterval);
       flush(time.now());
+      clearTimeout(flushTimer);
+      clearInterval(syncTimer);
       try {
         if (!failure) fsyncSync(fd);
       } catch (cause) {
