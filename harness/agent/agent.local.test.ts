@@ -224,3 +224,30 @@ test.skipIf(!unlessInside.here)(
     );
   },
 );
+
+/** Sends random signals to three processes, and prints each summary of their states next to the states themselves. */
+const SUMMARIZE_STATES = `
+my $commands = do $ARGV[0] or die $@;
+$commands->{adopt}->($$);
+my @container = ($$, $$, Node::start_of($$));
+my %state_after = (STOP => 'T', CONT => 'S', KILL => 'Z');
+srand 1;
+for (1 .. 20) {
+    my %alive = map { (fork() or do { sleep while 1 }) => 1 } 1 .. 3;
+    while (my @pids = sort keys %alive) {
+        my ($pid, $signal) = ($pids[rand @pids], qw(STOP STOP CONT KILL)[rand 4]);
+        kill($signal, $pid);
+        select(undef, undef, undef, 0.001) until (Node::stat_of($pid))[0] eq $state_after{$signal};
+        if ($signal eq 'KILL') { delete $alive{$pid}; waitpid($pid, 0) if rand() < 0.5 }
+        syswrite STDOUT, join('', $commands->{'container-state'}->(@container), map({ (Node::stat_of($_))[0] } keys %alive), ' ');
+    }
+}`;
+
+test.skipIf(!unlessInside.here)(
+  `a node is running as long as any of its processes is${unlessInside.reason}`,
+  () => {
+    const output = execFileSync('perl', ['-e', SUMMARIZE_STATES, `${import.meta.dirname}/node.pl`]);
+    for (const summary of String(output).trim().split(' '))
+      expect(summary).toMatch(/^(dead$|pausedT+$|runningT*[RSD])/);
+  },
+);

@@ -2,7 +2,8 @@
 #
 #     watch-assertions PID PATH NAME
 #                                 Create the world-writable directory PATH under PID's root directory. NAME is the file
-#                                 in that directory which SDKs truncate. -> ok NUMBER, which identifies the directory
+#                                 in that directory which SDKs truncate. NUMBER identifies the directory, and LEASED
+#                                 is 1 if the file has a lease. -> ok NUMBER LEASED
 #     take-assertions ALL         Return the data written to `*.json` and `*.jsonl` files in the watched directories
 #                                 since the last call. Unless ALL is 1, files that have been idle for a long time are
 #                                 checked only occasionally. -> ok (FOLDER FILE CONTENT)...
@@ -54,7 +55,7 @@ sub watch {
     my $seen = open_folder(path_of($incoming) . '/seen', 0777);
     push @folders, { incoming => $incoming, seen => $seen, name => $_[2], leases => 0, files => [] };
     lease_new_file($folders[-1]);
-    return $#folders;
+    return ($#folders, $folders[-1]{lease} ? 1 : 0);
 }
 
 # Atomically replaces the output file in a watched directory with an empty file. If the file system supports leases

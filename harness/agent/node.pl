@@ -8,6 +8,8 @@
 #                                 List the container's processes with their states, such as `812S`, leaving out an
 #                                 adopted process. The list is empty if the first process has exited.
 #                                 -> ok PID-AND-STATE...
+#     container-state ID PID START
+#                                 Summarize the states of those processes. -> ok running|paused|dead
 #     hold PATH ARGUMENT...       Run hold.pl in a forked copy of the agent, and adopt it. -> ok PID START
 #     adopt PID                   When the agent exits, terminate the container whose first process is PID.
 #     signal NAME PID...          Send the signal KILL, STOP, CONT, USR1 or USR2.
@@ -64,7 +66,9 @@ sub numbered_processes { opendir(my $all, '/proc') or die "/proc: $!\n"; return 
 
 # Returns the start time of a process, which distinguishes it from later processes with the same ID. In the stat file,
 # the start time is the 20th field after the parenthesized name.
-sub start_of { (split ' ', content("/proc/$_[0]/stat") =~ s/.*\) //sr)[19] // 0 }
+sub start_of { (stat_of($_[0]))[19] // 0 }
+
+sub stat_of { split ' ', content("/proc/$_[0]/stat") =~ s/.*\) //sr }
 
 # Lists the processes of a container. Each process ID is followed by the letter that the kernel uses for the process's
 # state.
@@ -81,6 +85,21 @@ sub container_processes {
         return @alive if @alive || "@found" eq $before;
         $before = "@found";
     }
+}
+
+# Returns the state of a container. Listing its processes takes a read for each of their threads, so the agent remembers
+# one running process, and lists them again only if that one has stopped or exited.
+my %running_in;    # The values have the form [PID, START].
+sub container_state {
+    my ($id, $first, $start) = @_;
+    if (my $known = $running_in{"@_"}) {
+        my ($state, $started) = (stat_of($known->[0]))[0, 19];
+        return 'running' if ($state // 'X') !~ /[TZX]/ && $started == $known->[1] && start_of($first) == $start;
+    }
+    my @processes = container_processes($id, $first, $start);
+    my ($running) = map { /^(\d+)[^T\d]$/ } @processes;
+    $running_in{"@_"} = $running && [$running, start_of($running)];
+    return $running ? 'running' : @processes ? 'paused' : 'dead';
 }
 
 # Whether the kernel lists the children of each process. If it does not, `descendants` has to read every process on the
@@ -221,7 +240,7 @@ unshift @main::undo, sub {
 };
 
 return {
-    container => \&container, 'container-processes' => \&container_processes,
+    container => \&container, 'container-processes' => \&container_processes, 'container-state' => \&container_state,
     hold => \&hold, adopt => sub { $adopted{ $_[0] } = 1; return }, signal => \&send_signal, filter => \&filter,
     'make-folder' => \&make_folder, 'write-file' => \&write_file, 'read-file' => \&read_file, finish => sub { exit 0 },
     identify => \&identify, 'namespace-path' => sub { "/proc/$$/fd/" . fileno(main::namespace($_[0])->{handle}) },

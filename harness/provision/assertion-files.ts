@@ -6,9 +6,11 @@ import { decode, encode } from './processes.ts';
 
 /**
  * How often the agents are polled for new assertions. The `idle` interval applies until a program first writes to an
- * assertions file, and `active` applies from then on.
+ * assertions file, and `active` applies from then on. Most systems never write one, so the interval grows to `unused` after
+ * {@link IDLE_POLLS} polls, unless an agent has no lease and must therefore find a file before it is truncated again.
  */
-const POLL_MS = { idle: 100, active: 20 };
+const POLL_MS = { idle: 100, active: 20, unused: 500 };
+const IDLE_POLLS = 30;
 /**
  * The maximum number of times that the assertion files are read at the end of a run. Several reads may be needed,
  * because the agent returns at most 256 KiB of a file at a time. Without a limit, however, a program that never stops
@@ -44,6 +46,7 @@ export class AssertionFiles implements AssertionOutput, Disposable {
   #onLine = (line: AssertionLine): void => void this.#unread.push(line);
   #timer: NodeJS.Timeout | undefined;
   #isActive = false;
+  #idlePollsLeft = IDLE_POLLS;
   #isDisposed = false;
 
   /**
@@ -51,7 +54,8 @@ export class AssertionFiles implements AssertionOutput, Disposable {
    * are attributed to the node or service named `source`.
    */
   async add(source: string, agent: Agent, pid: number | 'self', path: string): Promise<void> {
-    const [number = ''] = await agent.request('watch-assertions', pid, encode(path), SDK_FILE);
+    const [number = '', leased] = await agent.request('watch-assertions', pid, encode(path), SDK_FILE);
+    if (leased !== '1') this.#idlePollsLeft = Infinity;
     const folders = this.#folders.get(agent) ?? new Map<string, Folder>();
     this.#folders.set(agent, folders.set(number, { source, files: new Map() }));
     if (this.#timer === undefined) this.#schedule();
@@ -87,7 +91,8 @@ export class AssertionFiles implements AssertionOutput, Disposable {
   #schedule(): void {
     if (this.#isDisposed) return;
     const poll = (): void => void this.#read(false).then(() => this.#schedule());
-    this.#timer = setTimeout(poll, this.#isActive ? POLL_MS.active : POLL_MS.idle).unref();
+    const idleMs = this.#idlePollsLeft-- > 0 ? POLL_MS.idle : POLL_MS.unused;
+    this.#timer = setTimeout(poll, this.#isActive ? POLL_MS.active : idleMs).unref();
   }
 
   /** Reads new output from all agents, and resolves with true if there was any. */

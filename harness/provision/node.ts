@@ -85,9 +85,15 @@ abstract class AnyNode<Request extends NodeRequest = NodeRequest> {
   }
 
   async state(): Promise<NodeState> {
-    const states = [...(await processesOf(this.agent, await this.#container())).values()];
-    if (states.length === 0) return 'dead';
-    return states.every((state) => state === 'T') ? 'paused' : 'running';
+    const container = await this.#container();
+    if (container === undefined) return 'dead';
+    const [state] = await this.agent.request(
+      'container-state',
+      container.id,
+      container.pid,
+      container.started,
+    );
+    return state as NodeState;
   }
 
   lastLines(count?: number): readonly string[] {
