@@ -179,6 +179,7 @@ export class Load {
     this.#errors = new OperationErrors(request.time);
     this.#mistakes = new ClientMistakes(request);
     this.#loopMonitor = new EventLoopMonitor(request.time, () => {
+      this.#phase?.onTick();
       this.#startIdleWorkers();
       onTick();
     });

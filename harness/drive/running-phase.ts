@@ -4,8 +4,8 @@ import type { Phase } from '../record/plan.ts';
 import type { Time, TimerHandle } from '../time.ts';
 import type { OperationGenerator } from '../workload.ts';
 
-/** How long operations are collected for a batch, in milliseconds. See {@link RunningPhase.startArrivals}. */
-const BATCH_MS = 20;
+/** The least time for which operations are collected for a batch, in milliseconds. See {@link RunningPhase.startArrivals}. */
+const MIN_BATCH_MS = 12;
 
 /**
  * Holds the state of a phase while it runs. A phase first stops, which means that no new operations are invoked, and
@@ -33,6 +33,8 @@ export class RunningPhase {
   #isStopped = false;
   readonly #stopTimer: TimerHandle | undefined;
   #arrivalTimer: TimerHandle | undefined;
+  /** The batch that is being collected, with the earliest time at which it may start. */
+  #nextBatch: { readonly due: number; readonly start: () => void } | undefined;
   /** The operations of the current batch that wait for a response to another operation. */
   readonly #waiting: (() => void)[] = [];
 
@@ -81,7 +83,7 @@ export class RunningPhase {
    * Generates open-loop load. Calls `onArrival` at the times of a Poisson process until the phase stops, no matter how
    * slowly the system responds.
    *
-   * In batches, each operation is delayed by up to twice {@link BATCH_MS}. About half of the operations in a batch
+   * Batches are started by {@link onTick}, which delays an operation by tens of milliseconds. About half of the operations in a batch
    * start together, and each of the others starts when a client becomes idle, or else with the next batch. A real
    * system often responds long before the next operation is due, so operations would otherwise rarely overlap or follow
    * each other closely, which is what races and stale reads need. Batches also take less CPU time.
@@ -109,9 +111,22 @@ export class RunningPhase {
         else onArrival();
       }
       const untilDueMs = this.#waiting.length > 0 ? 0 : (due - now) / 1e6;
-      if (!this.#isStopped) this.#arrivalTimer = time.after(untilDueMs + (isBatch ? BATCH_MS : 0), tick);
+      if (this.#isStopped) return;
+      if (isBatch) this.#nextBatch = { due: now + (untilDueMs + MIN_BATCH_MS) * 1e6, start: tick };
+      else this.#arrivalTimer = time.after(untilDueMs, tick);
     };
     tick();
+  }
+
+  /**
+   * Starts the next batch if it is due. Call this on every tick of the event loop's monitor. Batches share that timer,
+   * because waking up takes about as much CPU time as an operation does.
+   */
+  onTick(): void {
+    const batch = this.#nextBatch;
+    if (batch === undefined || this.#time.now() < batch.due) return;
+    this.#nextBatch = undefined;
+    batch.start();
   }
 
   /** Starts one of the waiting operations of the current batch, if there is any. */
