@@ -216,13 +216,14 @@ export class StatementRunner {
   /** Returns a function that replaces `{key}` in a statement, and removes the parameters that it does not use. */
   #expanding(query: Query, table: WorkloadTable, form: ChooseForm): Query {
     return (text, values = []) => {
-      const used: string[] = [];
-      const sql = text
-        .replaceAll('{key}', () => form({ plain: `${table.key} = $1`, ...this.#dialect?.conditions(table) }))
-        .replaceAll(/\$(\d+)/g, (_, number: string) => `$${used.indexOf(number) + 1 || used.push(number)}`);
+      const { sql, used } = renumbered(
+        text.replaceAll('{key}', () =>
+          form({ plain: `${table.key} = $1`, ...this.#dialect?.conditions(table) }),
+        ),
+      );
       return query(
         sql,
-        used.map((number) => values[Number(number) - 1]),
+        used.map((number) => values[number - 1]),
       );
     };
   }
@@ -346,6 +347,29 @@ export class StatementRunner {
       ...own,
     });
   }
+}
+
+interface Renumbered {
+  readonly sql: string;
+  /** The original number of each parameter. */
+  readonly used: readonly number[];
+}
+
+const renumberedCache = new Map<string, Renumbered>();
+const RENUMBERED_CACHE_SIZE = 1000;
+
+/** Numbers the parameters of a statement consecutively. The result is cached, because clients repeat a few statements. */
+function renumbered(text: string): Renumbered {
+  const cached = renumberedCache.get(text);
+  if (cached) return cached;
+  const used: number[] = [];
+  const sql = text.replaceAll(
+    /\$(\d+)/g,
+    (_, n) => `$${used.indexOf(Number(n)) + 1 || used.push(Number(n))}`,
+  );
+  if (renumberedCache.size >= RENUMBERED_CACHE_SIZE) renumberedCache.clear();
+  renumberedCache.set(text, { sql, used });
+  return { sql, used };
 }
 
 /** Surrounds the statements of an operation, which `act` sends. */

@@ -79,6 +79,7 @@ export class Excerpts {
   readonly #open = new Map<number, Operation>();
   readonly #changed = new Set<Key>();
   readonly #forgotten: Uint8Array;
+  #hasForgotten = false;
   #isClosed = false;
 
   constructor(limits: Partial<ExcerptLimits> = {}) {
@@ -158,8 +159,8 @@ export class Excerpts {
   }
 
   #register(key: Key): Register {
-    const register = this.#registers.get(key) ?? { updates: [], reads: [] };
-    this.#registers.set(key, register);
+    let register = this.#registers.get(key);
+    if (register === undefined) this.#registers.set(key, (register = { updates: [], reads: [] }));
     return register;
   }
 
@@ -174,6 +175,7 @@ export class Excerpts {
    * succeeded, which becomes a plain write.
    */
   #withoutForgottenCauses(operation: Operation): Operation | undefined {
+    if (!this.#hasForgotten) return operation;
     const { f, key, input, end } = operation;
     if (f === 'read') return this.#mayBeForgotten(entryOf(key, end?.output)) ? undefined : operation;
     if (f !== 'cas' || end?.type === 'fail') return operation;
@@ -198,6 +200,7 @@ export class Excerpts {
   }
 
   #forget(updates: readonly Operation[]): void {
+    this.#hasForgotten ||= updates.length > 0;
     for (const { f, key, input } of updates)
       for (const entry of [
         String(key),

@@ -15,10 +15,12 @@ export function formChooser(
 ): ChooseForm {
   let random: Random | undefined;
   return <T>(forms: Readonly<Record<string, T | undefined>>): T => {
-    const [usual = '', ...others] = Object.keys(forms);
+    const names = Object.keys(forms);
+    const usual = names[0] ?? '';
     if (forms[usual] === undefined)
       throw new TypeError('the first form that is passed to form() is undefined');
-    const candidates = others.filter((name) => forms[name] !== undefined && enabled.includes(name));
+    if (enabled.length === 0) return forms[usual];
+    const candidates = names.slice(1).filter((name) => forms[name] !== undefined && enabled.includes(name));
     const name = (random ??= seeded(seed).fork('forms')).pick([usual, ...candidates]);
     if (name !== usual) onChosen(name);
     return forms[name] as T;

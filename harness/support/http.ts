@@ -52,7 +52,7 @@ export class HttpClient implements AsyncDisposable {
       throw new TypeError(`the path ${JSON.stringify(path)} must begin with /, and be percent-encoded`);
     const connection = this.#connections.get(address) ?? this.#open(address);
     this.#connections.set(address, connection);
-    return send(await connection, request);
+    return await send(await connection, request);
   }
 
   /** Closes all connections, and aborts any requests on them. */
@@ -99,14 +99,21 @@ function send(connection: Client, request: HttpRequest): Promise<HttpReply> {
       },
       onResponseStart: (_, code) => void (status = code),
       onResponseData: (_, chunk) => void chunks.push(chunk),
-      onResponseEnd: () => resolve({ status, text: Buffer.concat(chunks).toString() }),
+      onResponseEnd() {
+        signal.removeEventListener('abort', onAbort);
+        resolve({
+          status,
+          text: (chunks.length === 1 ? (chunks[0] as Buffer) : Buffer.concat(chunks)).toString(),
+        });
+      },
       onResponseError(_, cause: NodeJS.ErrnoException) {
+        signal.removeEventListener('abort', onAbort);
         if (cause.code === 'UND_ERR_INVALID_ARG') reject(new TypeError(cause.message));
         else reject(sent ? cause : new NotApplied(cause.message || cause.code, { cause }));
       },
     },
   );
-  return promise.finally(() => signal.removeEventListener('abort', onAbort));
+  return promise;
 }
 
 /**

@@ -17,6 +17,7 @@ import {
  * expired instead, its outcome would be unknown.
  */
 const CONNECT_MS = 500;
+const HEADERS = { 'content-type': 'application/json' };
 
 /**
  * A client for etcd's JSON gateway over HTTP. We avoid gRPC because a gRPC client needs 2.3 times as much CPU time at
@@ -35,7 +36,7 @@ export function connectTo(address: string): EtcdApi {
   const http = new HttpClient({ connectMs: CONNECT_MS });
   return {
     request: (path, body, signal) =>
-      post(http, { address, path: `/v3/${path}`, body: JSON.stringify(body), signal }),
+      post(http, { address, path: `/v3/${path}`, headers: HEADERS, body: JSON.stringify(body), signal }),
     close: () => void http[Symbol.asyncDispose](),
   };
 }
@@ -102,10 +103,7 @@ export const encode = (text: string): string => Buffer.from(text).toString('base
 export const decode = (text: string): string => Buffer.from(text, 'base64').toString();
 
 async function post<Answer>(http: HttpClient, request: HttpRequest): Promise<Answer> {
-  const { status, text } = await http.request({
-    ...request,
-    headers: { 'content-type': 'application/json' },
-  });
+  const { status, text } = await http.request(request);
   const answer = parseReply(text);
   // Treat any response without a `header` field as an error. Otherwise, such a response to a read would look as if the
   // key did not exist.

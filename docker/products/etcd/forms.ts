@@ -117,7 +117,9 @@ export function keysOf(api: EtcdApi, { options }: Settings) {
     },
     /** Returns the keys in a range as they were at one revision, in any order. */
     read(given: Range, { form, signal }: Context): Promise<readonly Stored[]> {
-      const range = form({ plain: given, 'key-range': { range_end: after(given.key), ...given } });
+      const range = form({ plain: true, 'key-range': false })
+        ? given
+        : { range_end: after(given.key), ...given };
       const body = { ...range, serializable };
       const alone = async (more?: object) =>
         (await api.request<RangeResponse>('kv/range', { ...body, ...more }, signal)).kvs ?? [];

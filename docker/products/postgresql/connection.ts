@@ -88,9 +88,8 @@ export async function connectTo(
     async query(text, values = []) {
       const name = reusesStatements && values.length > 0 ? hash('sha1', text) : undefined;
       // If the text has several statements, the library returns a result for each.
-      const [{ rows, fields, rowCount }] = [await client.query<Row>({ name, text, values: [...values] })]
-        .flat()
-        .slice(-1) as [QueryResult<Row>];
+      const result = await client.query<Row>(name ? { name, text } : text, [...values]);
+      const { rows, fields, rowCount } = Array.isArray(result) ? (result.at(-1) as QueryResult<Row>) : result;
       // For a statement without a result set, return one row for each row that the statement changed.
       return fields.length > 0 ? rows : Array.from({ length: rowCount ?? 0 }, () => ({}));
     },

@@ -102,6 +102,8 @@ struct file *file_open(int fd, bool of_node) {
         int own = open(path, O_RDWR | O_CLOEXEC);
         if (own < 0) own = open(path, O_RDONLY | O_CLOEXEC);
         if (own < 0) return NULL;
+        /* A write to part of a page reads the rest, which should not cost an update of the access time. */
+        fcntl(own, F_SETFL, O_NOATIME);
         file = allocate(1, sizeof *file);
         *file = (struct file){.inode = about.st_ino, .fd = own, .size = about.st_size, .durable = about.st_size};
         file->visible = about.st_size;
