@@ -6,6 +6,7 @@ import { EnvironmentError } from '../errors.ts';
 import type { ClusterSpec, Recipe } from '../runtime.ts';
 import { sha256 } from '../support/sha256.ts';
 import { waitingFor } from '../support/waiting.ts';
+import { uniqueSuffix } from '../support/unique-suffix.ts';
 
 /** The time limit for the command that initializes the data. */
 const INITIALIZE_MS = 120_000;
@@ -36,7 +37,7 @@ export async function copyInitialData(
   const original = join(initialCopies, sha256(JSON.stringify([command, env, copier.key])));
   if (!existsSync(original)) {
     using _initializing = waitingFor('the initial data to be created');
-    const unfinished = `${original}.${process.pid}`;
+    const unfinished = `${original}.${uniqueSuffix()}`;
     try {
       await mkdir(unfinished);
       await copier.create(

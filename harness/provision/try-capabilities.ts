@@ -13,6 +13,7 @@ import { poll } from './processes.ts';
 import { registerRun } from './run-registry.ts';
 import { supportedCapabilities } from './supported-capabilities.ts';
 import { waitingFor } from '../support/waiting.ts';
+import { uniqueSuffix } from '../support/unique-suffix.ts';
 
 /** A test for a capability that not every machine supports. */
 interface Trial {
@@ -122,7 +123,7 @@ export async function tryCapabilities(
   const wanted = Object.entries(trials).filter(([capability]) => capability === (only ?? capability));
   // The disk test gets a separate node, because a node with a fault-injecting disk cannot start at all without FUSE.
   for (const [failingDisks, group] of Map.groupBy(wanted, ([capability]) => capability === 'disk')) {
-    const run = `doctor-${process.pid}-${++clusters}`;
+    const run = `doctor-${uniqueSuffix()}`;
     using _trying = waitingFor(`a trial of ${group.map(([, { what }]) => what).join(', ')}`);
     await using registration = await registerRun({ run, folders: [] });
     const recipe = (): Recipe => ({ image, command: ['sleep', '60'] });
@@ -142,8 +143,6 @@ export async function tryCapabilities(
   }
   return found;
 }
-
-let clusters = 0;
 
 interface TrialOptions {
   /** The capabilities that need a trial. All others are assumed to work. */

@@ -5,6 +5,7 @@ import { EnvironmentError } from '../errors.ts';
 import { writeFailure } from '../support/inspect-error.ts';
 import type { Result } from './result.ts';
 import { command } from '../support/hints.ts';
+import { uniqueSuffix } from '../support/unique-suffix.ts';
 
 /**
  * Writes `result.json` atomically and durably, so that readers see either the old file or the new file, even after a
@@ -12,7 +13,7 @@ import { command } from '../support/hints.ts';
  */
 export function writeResult(folder: string, result: Result): void {
   const path = join(folder, 'result.json');
-  const temporary = `${path}.${process.pid}.tmp`;
+  const temporary = `${path}.${uniqueSuffix()}.tmp`;
   try {
     withSync(temporary, 'w', (fd) => writeFileSync(fd, `${printJson(result, 2)}\n`));
     renameSync(temporary, path);

@@ -1,6 +1,7 @@
 import { renameSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
 import { requireRegularFile } from './regular-files.ts';
+import { uniqueSuffix } from './unique-suffix.ts';
 
 /**
  * Writes a file atomically, so that readers see either the old or the new content, and a full disk leaves the old
@@ -8,8 +9,8 @@ import { requireRegularFile } from './regular-files.ts';
  * unchanged and the result is false.
  */
 export async function replaceFile(path: string, content: string, isCurrent = () => true): Promise<boolean> {
-  const part = `${path}.${process.pid}.part`;
-  for (const each of [path, part]) requireRegularFile(each);
+  const part = `${path}.${uniqueSuffix()}.part`;
+  requireRegularFile(path);
   try {
     await writeFile(part, content);
     if (!isCurrent()) return false;

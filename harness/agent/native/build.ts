@@ -17,6 +17,7 @@ import { commandPath } from '../../support/command-path.ts';
 import { isOwnFolder } from '../../support/own-folder.ts';
 import { sha256 } from '../../support/sha256.ts';
 import { waitingFor } from '../../support/waiting.ts';
+import { uniqueSuffix } from '../../support/unique-suffix.ts';
 
 /** The directory that contains the sources of the C programs, with one subdirectory per program. */
 const sources = fileURLToPath(new URL('.', import.meta.url));
@@ -102,7 +103,7 @@ export async function compile(
       hint: 'Install one: apt-get install gcc libc6-dev',
     });
   // Write to a temporary file first, because another process may be compiling the same program.
-  const temporary = `${program}.${process.pid}`;
+  const temporary = `${program}.${uniqueSuffix()}`;
   try {
     await execa(compiler, compilerArguments({ flags, libraries }, units, temporary));
     renameSync(temporary, program);

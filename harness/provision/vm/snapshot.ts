@@ -24,6 +24,7 @@ import { registerRun, runsInProgress } from '../run-registry.ts';
 import { attempt, type GuestFiles } from './guest-files.ts';
 import { Guest, machineWords } from './guest.ts';
 import type { Tools } from './tools.ts';
+import { uniqueSuffix } from '../../support/unique-suffix.ts';
 
 /** The number of snapshots to keep in the cache. Each is about twice as large as the files in its guest. */
 const KEPT = 6;
@@ -64,7 +65,7 @@ export async function snapshotOf(request: SnapshotRequest, signal: AbortSignal):
     request.print(`booting a guest with ${size} of files (first run only)`);
     await using _ = await registerRun({ run, folders: [] });
     // Boot inside the cache directory, so that a rename can move the finished snapshot into place.
-    const folder = join(cache, `${run}.${process.pid}.boot`);
+    const folder = join(cache, `${run}.${uniqueSuffix()}.boot`);
     try {
       mkdirSync(folder);
       const ramDisk = join(folder, 'files.cpio');

@@ -30,6 +30,7 @@ import { faultNamesOf, nameOfSystem } from '../format.ts';
 import { signaturesOf } from './signature.ts';
 import { statementOf } from '../../record/statement.ts';
 import { withSeed } from '../../support/shell-words.ts';
+import { uniqueSuffix } from '../../support/unique-suffix.ts';
 
 export const Replays = record({ violations: number, of: number });
 export type Replays = TypeOf<typeof Replays>;
@@ -322,8 +323,8 @@ export function moveFromTrend(
   select: (lines: readonly TrendLine[]) => ReadonlySet<string>,
 ): void {
   const path = join(results, TREND);
-  const part = `${path}.${process.pid}.part`;
-  for (const each of [path, part]) requireRegularFile(each);
+  const part = `${path}.${uniqueSuffix()}.part`;
+  requireRegularFile(path);
   const { ino } = statSync(path);
   const file = openSync(path, 'r');
   try {

@@ -9,6 +9,7 @@ import { reasonOf } from '../engine/error.ts';
 import { labelsOf } from '../engine/labels.ts';
 import { removeRun } from '../engine/remove.ts';
 import { hintFor, imageId, ROOTFS, suiteOf, temporaryFolder } from './base-image.ts';
+import { uniqueSuffix } from '../../../support/unique-suffix.ts';
 
 /**
  * The free disk space that is required for images. Each system that ships with Labrys needs 130 to 440 MB, and twice
@@ -70,7 +71,7 @@ uri=$(apt-get update --print-uris | sed -n "s/^'\\([^']*\\)'.*/\\1/p" | head -n 
 /usr/lib/apt/apt-helper -o Acquire::Retries=0 -o Acquire::http::Timeout=10 download-file "$uri" /tmp/index 2>&1`;
 
 async function tryPackages({ docker }: Engine, image: string): Promise<readonly Diagnosis[]> {
-  const [run, stream] = [`packages-${process.pid}`, new PassThrough()];
+  const [run, stream] = [`packages-${uniqueSuffix()}`, new PassThrough()];
   await using _ = { [Symbol.asyncDispose]: () => removeRun(docker, run) };
   const running = docker.run(image, ['sh', '-c', TRY_PACKAGES], stream, { Labels: labelsOf(run) });
   const [[{ StatusCode }], output] = await Promise.all([running, text(stream)]);
