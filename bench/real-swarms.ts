@@ -15,7 +15,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import { connectTo, encode } from '../docker/products/etcd/api.ts';
-import { SCHEMA } from '../docker/products/postgresql/clients.ts';
+import { SCHEMA, WRITE_REGISTER } from '../docker/products/postgresql/clients.ts';
+import { connectTo as connectToPostgresql } from '../docker/products/postgresql/connection.ts';
 import { FIND_PROGRAMS, initialize } from '../docker/products/postgresql/start.ts';
 import { parseDuration } from '../harness/plan/parse.ts';
 import { compose } from '../harness/provision/docker/compose/program.ts';
@@ -41,9 +42,10 @@ const TICKS = 100;
 const machineSeconds = (): number =>
   cpus().reduce((sum, { times: { user, nice, sys, irq } }) => sum + user + nice + sys + irq, 0) / 1000;
 
-/** Returns the CPU time that all running processes with a matching name have used, in seconds. */
+/** Returns the CPU time that all other running processes with a matching name have used, in seconds. */
 function secondsOf(names: RegExp): number {
   return globSync('/proc/[0-9]*/stat').reduce((sum, file) => {
+    if (file === `/proc/${process.pid}/stat`) return sum;
     try {
       const [, name = '', rest = ''] = /\((.*)\) (.*)/.exec(readFileSync(file, 'utf8')) ?? [];
       const [user, system] = rest.split(' ').slice(11, 13);
@@ -105,6 +107,28 @@ const overheadOf =
     return `${ms('own')} ms of CPU time per operation, of which labfs takes ${ms('labfs')} ms`;
   };
 
+/** Measures the CPU time of requests alone, which are sent in batches at a test's rate, and neither recorded nor checked. */
+async function floorOf(request: (number: number) => Promise<unknown>): Promise<string> {
+  const count = 3000;
+  const send = async (): Promise<void> => {
+    const replies = [];
+    for (let i = 0; i < count; i++) {
+      replies.push(request(i));
+      if (i % 6 === 0) await sleep(20);
+    }
+    await Promise.all(replies);
+  };
+  await send();
+  const before = process.cpuUsage();
+  await send();
+  const { user, system } = process.cpuUsage(before);
+  return `${((user + system) / 1000 / count).toFixed(2)} ms of CPU time per operation`;
+}
+
+/** Runs a script with PostgreSQL's programs, which refuse to run as root. */
+const withPostgresql = (cwd: string, script: string) =>
+  execa('unshare', ['--user', '--map-user=nobody', 'bash', '-ec', FIND_PROGRAMS + script], { cwd });
+
 const MEASUREMENTS: Record<string, Measurement> = {
   // A swarm finds bugs in every version of etcd, unless it avoids snapshots, watches and some forms of operations.
   async throughput(checkout, seed) {
@@ -134,10 +158,7 @@ const MEASUREMENTS: Record<string, Measurement> = {
   // A primary and two standbys start from copies of a database and get the plain tables, without labfs or networks of their own.
   async 'start-floor'() {
     using data = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
-    const run = (script: string) =>
-      execa('unshare', ['--user', '--map-user=nobody', 'bash', '-ec', FIND_PROGRAMS + script], {
-        cwd: data.path,
-      });
+    const run = (script: string) => withPostgresql(data.path, script);
     await run(initialize('initial'));
     const before = machineSeconds();
     try {
@@ -177,9 +198,28 @@ const MEASUREMENTS: Record<string, Measurement> = {
   },
   'overhead-etcd': overheadOf('etcd'),
   'overhead-postgresql': overheadOf('postgresql'),
-  // Labrys' HTTP client alone sends batches of requests to three members at the same rate,
-  // without labfs, and neither records nor checks them.
-  async 'overhead-floor'() {
+  async 'overhead-postgresql-floor'() {
+    using data = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
+    const start = `pg_ctl start -D data -l log -o "-h 127.0.0.1 -p 25432 -k $PWD"`;
+    await withPostgresql(data.path, `${initialize('data')}\n${start}`);
+    try {
+      const signal = () => new AbortController().signal;
+      const sessions = await Promise.all(
+        Array.from({ length: 20 }, () => connectToPostgresql('127.0.0.1:25432', 'read committed', signal())),
+      );
+      await sessions[0]!.query(SCHEMA.join(';'), [], signal());
+      const signals = sessions.map(signal);
+      return await floorOf((i) => {
+        const key = `x${i % 31}`;
+        const [sql, parameters] =
+          i % 2 ? ['SELECT value FROM registers WHERE name = $1', [key]] : [WRITE_REGISTER, [key, i]];
+        return sessions[i % 20]!.query(sql, parameters, signals[i % 20]!);
+      });
+    } finally {
+      await withPostgresql(data.path, '\npg_ctl stop -D data');
+    }
+  },
+  async 'overhead-etcd-floor'() {
     using data = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
     const numbers = [0, 1, 2];
     const cluster = numbers.map((n) => `n${n}=http://127.0.0.1:2381${n}`).join();
@@ -195,23 +235,13 @@ const MEASUREMENTS: Record<string, Measurement> = {
     });
     const clients = Array.from({ length: 20 }, (_, i) => connectTo(`127.0.0.1:2379${i % 3}`));
     const { signal } = new AbortController();
-    const send = async (count: number): Promise<void> => {
-      const replies = [];
-      for (let i = 0; i < count; i++) {
-        const key = encode(`x${i % 31}`);
-        const [path, body] = i % 2 ? ['kv/range', { key }] : ['kv/put', { key, value: encode(String(i)) }];
-        replies.push(clients[i % clients.length]!.request(path, body, signal));
-        if (i % 6 === 0) await sleep(20);
-      }
-      await Promise.all(replies);
-    };
     try {
       await sleep(3000);
-      await send(3000);
-      const before = process.cpuUsage();
-      await send(3000);
-      const { user, system } = process.cpuUsage(before);
-      return `${((user + system) / 1000 / 3000).toFixed(2)} ms of CPU time per operation`;
+      return await floorOf((i) => {
+        const key = encode(`x${i % 31}`);
+        const [path, body] = i % 2 ? ['kv/range', { key }] : ['kv/put', { key, value: encode(String(i)) }];
+        return clients[i % clients.length]!.request(path, body, signal);
+      });
     } finally {
       for (const client of clients) client.close();
       for (const member of members) member.kill('SIGKILL');
@@ -238,7 +268,7 @@ const checkouts = [join(import.meta.dirname, '..'), ...(values.against ? [resolv
 for (const [name, measure] of Object.entries(MEASUREMENTS))
   if (positionals.length === 0 || positionals.some((wanted) => name.startsWith(wanted)))
     for (const seed of values.seeds.split(','))
-      for (const [index, checkout] of checkouts.entries())
+      for (const [index, checkout] of checkouts.slice(0, name.endsWith('-floor') ? 1 : undefined).entries())
         console.log(
           `${name}, seed ${seed}, ${index === 0 ? 'this' : 'other'}: ${await measure(checkout, seed)}`,
         );
