@@ -20,8 +20,10 @@ import { connectTo as connectToPostgresql } from '../docker/products/postgresql/
 import { FIND_PROGRAMS, initialize } from '../docker/products/postgresql/start.ts';
 import { parseDuration } from '../harness/plan/parse.ts';
 import { compose } from '../harness/provision/docker/compose/program.ts';
+import { openRecorder } from '../harness/record/recorder.ts';
 import type { Result } from '../harness/record/result.ts';
 import { argumentsOf } from '../harness/support/shell-words.ts';
+import { realTime } from '../harness/support/time-real.ts';
 import { outcomeOf, publishedBugs, testOf, writeConfigFor } from '../test/reference/published-bugs-data.ts';
 
 const { values, positionals } = parseArgs({
@@ -107,13 +109,24 @@ const overheadOf =
     return `${ms('own')} ms of CPU time per operation, of which labfs takes ${ms('labfs')} ms`;
   };
 
-/** Measures the CPU time of requests alone, which are sent in batches at a test's rate, and neither recorded nor checked. */
+/**
+ * Measures the CPU time of a loop that only sends requests and records them. As in a test, it sends 300 a second in
+ * batches, and half of them follow a response. It has no generator, deadlines, faults, checks or monitors.
+ */
 async function floorOf(request: (number: number) => Promise<unknown>): Promise<string> {
   const count = 3000;
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
+  using opened = new DisposableStack();
+  const recorder = opened.adopt(openRecorder(folder.path, realTime()), (one) => one.close());
+  const perform = async (i: number): Promise<void> => {
+    recorder.invoke(i, 'n1', 'write', 'x', i);
+    await request(i);
+    recorder.end(i, 'ok', 'write', 'x', undefined);
+  };
   const send = async (): Promise<void> => {
     const replies = [];
-    for (let i = 0; i < count; i++) {
-      replies.push(request(i));
+    for (let i = 0; i < count; i += 2) {
+      replies.push(perform(i).then(() => perform(i + 1)));
       if (i % 6 === 0) await sleep(20);
     }
     await Promise.all(replies);
