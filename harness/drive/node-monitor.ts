@@ -14,8 +14,11 @@ const intervalMs = 200;
  * so it is done less often.
  */
 const stateIntervalMs = 1000;
-/** While a real node reports that it leads, the others are polled only this often, because their roles rarely change. */
-const followerIntervalMs = 1000;
+/**
+ * While a real node reports that it leads, the others are polled only this often, because their roles rarely change. So
+ * is the leader itself if the system has no elections.
+ */
+const settledIntervalMs = 1000;
 const timeoutMs = 500;
 /**
  * The timeout for checking whether a node has restarted. If the response takes longer than this, the restart goes
@@ -177,13 +180,14 @@ export class NodeMonitor {
    * they would otherwise use more CPU time than the operations do.
    */
   #pollLeaders(signal: AbortSignal): void {
-    const { cluster, time, traits } = this.#request;
+    const { cluster, system, time, traits } = this.#request;
     for (const node of cluster.nodes) {
       const askedAt = time.now();
       if (this.#pending.has(node) || askedAt < (this.#dueAt.get(node) ?? 0)) continue;
-      const follows =
-        !traits.hasVirtualTime && this.#leaders.size > 0 && this.#answers.get(node)?.length === 0;
-      if (follows && askedAt < (this.#askedAt.get(node) ?? 0) + followerIntervalMs * 1e6) continue;
+      const answer = this.#answers.get(node);
+      const isSettled = this.#leaders.size > 0 && answer && (answer.length === 0 || system.fixedLeader);
+      const isRecent = askedAt < (this.#askedAt.get(node) ?? 0) + settledIntervalMs * 1e6;
+      if (isSettled && isRecent && !traits.hasVirtualTime) continue;
       this.#askedAt.set(node, askedAt);
       this.#pending.add(node);
       void this.leaders(signal, [node])

@@ -52,7 +52,9 @@ interface Operation {
   readonly f: string;
   readonly key: Key;
   readonly input: unknown;
-  end?: Event & { readonly type: Outcome; readonly output: unknown; readonly node: string | undefined };
+  end:
+    | (Event & { readonly type: Outcome; readonly output: unknown; readonly node: string | undefined })
+    | undefined;
 }
 
 interface Register {
@@ -102,6 +104,7 @@ export class Excerpts {
           f,
           key: key ?? '',
           input,
+          end: undefined,
         };
         if (this.#open.size > MAX_UNKNOWN) this.#closeOldestUnknown();
         this.#open.set(process, operation);

@@ -69,8 +69,10 @@ export class Database implements SqlDatabase {
     return this.#primaryNode.address('sql');
   }
 
-  async #primary(signal: AbortSignal): Promise<Session> {
-    return await this.#session(await this.primaryAddress(signal), this.#isolation, signal);
+  #primary(signal: AbortSignal): Session | Promise<Session> {
+    const existing = this.#open.get(this.#primaryNode?.address('sql') ?? '');
+    if (existing && !existing.closed) return existing;
+    return this.primaryAddress(signal).then((address) => this.#session(address, this.#isolation, signal));
   }
 
   /**
@@ -95,7 +97,7 @@ export class Database implements SqlDatabase {
    * Returns the session to use for a read. Standbys reject serializable transactions, so sessions on a standby use the
    * next weaker level.
    */
-  #reader(signal: AbortSignal): Promise<Session> {
+  #reader(signal: AbortSignal): Session | Promise<Session> {
     const { node, nodes, settings } = this.#connection;
     if (settings.options['reads'] !== 'own' || (!this.#hasFailover && node === nodes[0]))
       return this.#primary(signal);
