@@ -37,7 +37,8 @@ export function stepsOf(base: CausalBase, contradiction: Contradiction): ChainSt
   const paths = [closed, ...missed.map(({ path }) => path)];
   const dependencies = [];
   for (const path of missed.flatMap((each) => each.dependencies ?? [])) {
-    if (new Set(path).isSubsetOf(new Set(paths.flat()))) continue;
+    const shown = new Set(paths.flat());
+    if (path.every((t) => shown.has(t))) continue;
     dependencies.push(path);
     paths.push(path);
   }

@@ -61,9 +61,7 @@ test.each(Object.entries(formats))(
       fc.property(events, (all) => {
         const unnumbered = all.map((event) => without(event, 'index'));
         const expected = operationsIn(print(unnumbered));
-        const grouped = Object.values(Object.groupBy(all, ({ process }) => process)).flatMap(
-          (of) => of ?? [],
-        );
+        const grouped = all.toSorted((a, b) => a.process - b.process);
         expect(operationsIn(print(grouped.map((event) => without(event, 'index'))))).toEqual(expected);
         expect(operationsIn(print(unnumbered.toReversed()))).toEqual(expected);
       }),

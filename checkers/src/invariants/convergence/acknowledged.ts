@@ -55,15 +55,15 @@ export function countElements(
     if (isRemoval(history, row)) removed.add(element);
     else if (history.outcome[row] === OK) acknowledged.add(element);
   }
-  const expected = acknowledged.difference(removed);
+  const expected = [...acknowledged].filter((element) => !removed.has(element));
   const missing = new Set<string>();
   const found = new Set<string>();
   for (const row of finalReads.values()) {
     const elements = new Set(elementsOf(history, row));
-    for (const element of expected.difference(elements)) missing.add(element);
+    for (const element of expected) if (!elements.has(element)) missing.add(element);
     for (const element of elements) found.add(element);
   }
-  return { acknowledged: expected.size, missing: missing.size, found: found.size };
+  return { acknowledged: expected.length, missing: missing.size, found: found.size };
 }
 
 /**

@@ -119,9 +119,10 @@ function unseenLoss(
     else uncertain += Math.abs(amount);
   }
   if (uncertain === 0) return {};
-  const affected = margins
-    .entries()
-    .reduce((sum, [key, [below, above]]) => sum + Math.max(above, lowered.has(key) ? below : 0), 0);
+  const affected = [...margins].reduce(
+    (sum, [key, [below, above]]) => sum + Math.max(above, lowered.has(key) ? below : 0),
+    0,
+  );
   const [unseen] = extent(
     decimalSum(affected),
     decimalSum(added),

@@ -149,7 +149,7 @@ const verdictOf = (checker: Checker, history: History): Verdict =>
 const someMeaning =
   (holds: (meaning: History) => boolean, isSafe = false) =>
   (history: History) =>
-    meanings(history, isSafe).some(holds);
+    [...meanings(history, isSafe)].some(holds);
 
 const MODELS: readonly (readonly [name: string, checker: Checker, holds: (history: History) => boolean])[] = [
   ['safe', safeRegister(), someMeaning((meaning) => satisfiedConditions(meaning).safe, true)],

@@ -110,9 +110,11 @@ function check(history: History, level: Level, context: CheckContext): Verdict {
   if (within('repeatable read').length === 0) return checkTables(all, byTable, level, context);
   // Each of these levels forbids all the anomalies of the levels before it, so the first level with an anomaly is the
   // weakest one that is violated.
-  const [weakest, anomalies] = ISOLATIONS.values()
-    .map((each) => [each, within(each)] as const)
-    .find(([, found]) => found.length > 0) as readonly [Isolation, Anomaly[]];
+  let [weakest, anomalies]: [Isolation, Anomaly[]] = ['repeatable read', []];
+  for (weakest of ISOLATIONS) {
+    anomalies = within(weakest);
+    if (anomalies.length > 0) break;
+  }
   const refuted = LEVELS.filter((each) => implies(each, weakest));
   if (refuted.includes(level)) return violation(anomalies, refuted);
   const verdict = checkTables(all, byTable, level, context) as TransactionVerdict;
