@@ -3,10 +3,10 @@
  * `scripts/build.ts` replaces this module with one that contains the finished script.
  */
 import { execFileSync } from 'node:child_process';
-import { randomUUID } from 'node:crypto';
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { sha256 } from '../../support/sha256.ts';
+import { uniqueSuffix } from '../../support/unique-suffix.ts';
 import type { Bundle } from './build.ts';
 
 const CACHE = join(import.meta.dirname, '../../../node_modules/.cache/explorer.json');
@@ -31,7 +31,7 @@ export function cachedScript(cache: string): string {
   const built = execFileSync(process.execPath, [join(import.meta.dirname, 'build.ts')], { encoding: 'utf8' });
   const bundle = JSON.parse(built) as Bundle;
   try {
-    const part = `${cache}.${randomUUID()}`;
+    const part = `${cache}.${uniqueSuffix()}`;
     mkdirSync(dirname(cache), { recursive: true });
     writeFileSync(part, JSON.stringify({ bundle, digest: digestOf(bundle) }));
     renameSync(part, cache);
