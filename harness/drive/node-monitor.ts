@@ -15,8 +15,8 @@ const intervalMs = 200;
  */
 const stateIntervalMs = 1000;
 /**
- * While a real node reports that it leads, the others are polled only this often, because their roles rarely change. So
- * is the leader itself if the system has no elections.
+ * While a real node reports that it leads, the others are polled only this often, because their roles rarely change. If
+ * the system has no elections, the same interval applies to the leader.
  */
 const settledIntervalMs = 1000;
 const timeoutMs = 500;

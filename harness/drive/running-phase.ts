@@ -83,10 +83,10 @@ export class RunningPhase {
    * Generates open-loop load. Calls `onArrival` at the times of a Poisson process until the phase stops, no matter how
    * slowly the system responds.
    *
-   * Batches are started by {@link onTick}, which delays an operation by tens of milliseconds. About half of the operations in a batch
-   * start together, and each of the others starts when a client becomes idle, or else with the next batch. A real
-   * system often responds long before the next operation is due, so operations would otherwise rarely overlap or follow
-   * each other closely, which is what races and stale reads need. Batches also take less CPU time.
+   * Batches are started by {@link onTick}, which delays an operation by tens of milliseconds. About half of the
+   * operations in a batch start together, and each of the others starts when a client becomes idle, or else with the
+   * next batch. A real system often responds long before the next operation is due, so operations would otherwise rarely
+   * overlap or follow each other closely, which is what races and stale reads need. Batches also take less CPU time.
    */
   startArrivals(
     random: Random,

@@ -117,7 +117,7 @@ export function openRecorder(folder: string, time: Time): Recorder {
   };
   // These are real timers even when time is simulated, because they guard against real crashes.
   const flushTimer = setTimeout(() => {
-    // No timer is left if there is nothing to write, so the next event must be written at once.
+    // Only a write restarts this timer. If the buffer is empty, the next event must therefore be written at once.
     flushed = -Infinity;
     flush(time.now());
   }, idleFlushMs).unref();
