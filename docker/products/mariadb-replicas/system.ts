@@ -41,8 +41,9 @@ export default replicatedSystem<number>({
     forget: ['RESET MASTER', "SET GLOBAL gtid_slave_pos = ''"],
     follow(address) {
       const { host, port } = parseAddress(address);
+      // From 11.4 on, a replica rejects the primary's self-signed certificate unless the account has a password.
       return `CHANGE MASTER TO MASTER_HOST = '${host}', MASTER_PORT = ${port}, MASTER_USER = 'labrys',
-        MASTER_USE_GTID = slave_pos, MASTER_CONNECT_RETRY = 1`;
+        MASTER_USE_GTID = slave_pos, MASTER_CONNECT_RETRY = 1, MASTER_SSL_VERIFY_SERVER_CERT = 0`;
     },
   },
   tokens: {
