@@ -182,7 +182,11 @@ async function update(
   next: (entries: readonly Entry[]) => ReadonlyMap<string, string> | undefined,
 ): Promise<boolean> {
   for (let attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
-    const entries = await store.read(keys, signal);
+    const entries = await store.read(keys, signal).catch((cause: unknown) => {
+      // Nothing has been written yet, so the outcome is certain. A deadline or a bug in the client is reported as it is.
+      if (signal.aborted || cause instanceof NotApplied || cause instanceof TypeError) throw cause;
+      throw new NotApplied((cause as Error).message, { cause, unexpected: true });
+    });
     const values = next(entries);
     if (values === undefined) return false;
     if (await store.commit(entries, values, signal)) return true;
