@@ -58,6 +58,15 @@ test.each([
   expect(hasRoom(2, { ...usage, loadPerProcessor, processorsPerTest }, LIGHT)).toBe(expected);
 });
 
+test.each([
+  ['on a busy machine, a second test waits for a measurement', 5, undefined, false],
+  ['it starts if the measurement shows that the load has gone', 5, 0.3, true],
+  ['on an overloaded machine, tests run one at a time', 13, 0.1, false],
+])('%s', (_, loadPerProcessor, processorsPerTest, expected) => {
+  const usage = { reserved: [LIGHT], starting: 0, usedBytes: GB, freeBytes: 8 * GB };
+  expect(hasRoom(2, { ...usage, loadPerProcessor, processorsPerTest }, LIGHT)).toBe(expected);
+});
+
 test('the load average is charged to the tests that have just ended too', () => {
   const usage = { reserved: [LIGHT, LIGHT], starting: 0, usedBytes: GB, freeBytes: 8 * GB };
   expect(hasRoom(2, { ...usage, loadPerProcessor: 6, processorsPerTest: 0.7, measuredTests: 3 }, LIGHT)).toBe(

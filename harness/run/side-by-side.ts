@@ -94,12 +94,13 @@ export function hasRoom(processors: number, usage: Usage, reserves: number): boo
   const isNextLight = reserves === 0;
   if (length === 0) return true;
   if (usage.processorsPerTest === undefined && (length > 1 || !isNextLight)) return false;
+  // Another test would only add to an overload, whichever programs are causing it.
+  if (loadPerProcessor >= OVERLOADED) return false;
   // A few tests may all be idle while they are measured, so their number at most doubles before the next measurement.
   if (length >= 2 * measuredTests) return false;
   // Servers with many threads delay each other greatly once the cores are saturated, so some CPU time must stay free.
   // The load average alone cannot decide this, because it stays high for a minute after tests have ended.
-  const isCrowded =
-    length > 1 && (loadPerProcessor * (length + 1)) / Math.max(length, measuredTests) >= OVERLOADED;
+  const isCrowded = (loadPerProcessor * (length + 1)) / Math.max(length, measuredTests) >= OVERLOADED;
   if (isCrowded && (length + 1) * processorsPerTest > CROWDED_SHARE * processors) return false;
   // A start keeps a core busy.
   if (starting >= (isNextLight ? processors : 1)) return false;
