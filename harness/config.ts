@@ -1,3 +1,5 @@
+import type { KnownProblem } from './known-problem.ts';
+
 /** The project's configuration, exported by `labrys.config.ts`. */
 export interface Config {
   /** The machines for `--runtime ssh`. Labrys never connects to a machine that is not listed here. */
@@ -10,38 +12,15 @@ export interface Config {
    */
   readonly nightly?: readonly string[];
   /**
-   * The violations that the team already knows about. Each entry prevents its violation from failing a nightly run,
-   * and from ending a swarm on real nodes, until the entry expires or the violation is fixed.
+   * The problems that the team already knows about, in addition to those that the systems declare. A nightly run also
+   * reports when one of them has been fixed.
    */
-  readonly known?: readonly KnownViolation[];
+  readonly known?: readonly KnownProblem[];
   /**
    * The GitHub users or teams who are responsible for violations, keyed by signature prefix. The key `*` matches all
    * remaining signatures. For example: `{ 'mykv/set': ['ada'], '*': ['my-org/storage'] }`.
    */
   readonly owners?: Readonly<Record<string, readonly string[]>>;
-}
-
-/**
- * A violation that the team already knows about. It is identified by its signature, which `labrys nightly` prints for
- * every violation.
- */
-export interface KnownViolation {
-  /**
-   * The violation's signature. It may also be truncated at a `/`, as in `mykv/set`, to match all signatures with that
-   * prefix.
-   */
-  readonly signature: string;
-  /** The reason why the violation has not been fixed yet. */
-  readonly reason: string;
-  /** A reference to the issue that tracks the violation, such as a URL. */
-  readonly issue?: string;
-  /** The last day (in UTC) on which the violation is accepted, such as `2026-12-31`. */
-  readonly until: string;
-  /**
-   * Whether a nightly run fails if none of its tests reproduces the violation. Use it to check that the tests can find
-   * a bug.
-   */
-  readonly required?: boolean;
 }
 
 export interface KubernetesConfig {

@@ -67,3 +67,4 @@ export { majorityOf } from './quorum.ts';
 
 // Exports for the configuration file, labrys.config.ts.
 export { defineConfig, type Config } from './config.ts';
+export type { KnownProblem } from './known-problem.ts';

@@ -4,8 +4,15 @@ import { escapeControls } from 'knossos-js/results';
 import { updateOverview } from '../nightly/overview/overview.ts';
 import type { Plan } from '../record/plan.ts';
 import type { Result } from '../record/result.ts';
+import { standingOf } from '../record/signature.ts';
 import { plural } from '../report/format.ts';
-import { closingPart, verdictBlock, verdictPart, type BlockOptions } from '../report/terminal.ts';
+import {
+  closingPart,
+  knownInSwarm,
+  verdictBlock,
+  verdictPart,
+  type BlockOptions,
+} from '../report/terminal.ts';
 import type { Judged } from '../run/check-run.ts';
 import type { Concluded, DistinctViolation } from '../run/real-swarm.ts';
 import { whyNoVerdict } from '../run/swarm-totals.ts';
@@ -55,7 +62,7 @@ export class RunPrinter {
   }
 
   verdict({ plan, result }: Pick<Judged, 'plan' | 'result'>): void {
-    if (this.#options.json) return;
+    if (this.#options.json || isKnownSwarm({ plan, result })) return;
     printOut(`${verdictPart(plan, result, blockOptions())}\n`);
     this.#printed = result;
   }
@@ -84,19 +91,25 @@ export class RunPrinter {
     troubled = [],
     ...run
   }: Judged & Pick<Concluded, 'violations' | 'troubled'>): Promise<void> {
-    if (!this.#printed) return printRun(run, this.#options);
+    if (this.#options.json) return printRun(run, this.#options);
     await refreshOverview(run);
-    if (violations.length > 0) this.#printViolations(violations, troubled);
+    const { plan, result, folder } = run;
+    const known = knownInSwarm(plan, result, { ...blockOptions(), folder: displayPath(folder) });
+    if (isKnownSwarm(run)) return printOut(`${known}\n`);
+    if (!this.#printed) printResult(plan, result, folder, this.#options);
+    else if (violations.length > 0) this.#printViolations(violations);
     else if (this.#awaitsConfirmation)
       printOut('\n✗ Confirmed: repeating the test in fresh threads produced the same history.\n');
     else this.#printClosing(run, this.#printed);
+    for (const { number, ...other } of troubled.filter((one) => one.folder !== folder)) {
+      printOut(`\n? Test ${number} had no verdict: ${whyNoVerdict(other.result)}\n`);
+      this.#printClosing(other, other.result);
+    }
+    if (known !== '') printOut(`\n${known}\n`);
   }
 
   /** Ends a swarm that went on after a violation. Each verdict has been printed, but may have scrolled out of sight. */
-  #printViolations(
-    violations: readonly DistinctViolation[],
-    troubled: NonNullable<Concluded['troubled']>,
-  ): void {
+  #printViolations(violations: readonly DistinctViolation[]): void {
     printOut(`\nThe swarm found ${plural(violations.length, 'distinct violation')}.\n`);
     for (const { signatures, tests, ...run } of violations) {
       const [first, ...others] = tests.map(String);
@@ -106,16 +119,16 @@ export class RunPrinter {
       printOut(`\n✗ Found in test ${first}${again}:${names}\n`);
       this.#printClosing(run, run.result);
     }
-    for (const { number, ...run } of troubled) {
-      printOut(`\n? Test ${number} had no verdict: ${whyNoVerdict(run.result)}\n`);
-      this.#printClosing(run, run.result);
-    }
   }
 
   #printClosing({ plan, result, folder }: Judged, printed: Result): void {
     printOut(`${closingPart(plan, result, { ...blockOptions(), folder: displayPath(folder) }, printed)}\n`);
   }
 }
+
+/** Returns whether a run represents a swarm that showed only known problems. Its details are then not printed. */
+const isKnownSwarm = ({ plan, result }: Pick<Judged, 'plan' | 'result'>): boolean =>
+  plan.swarm?.problems !== undefined && standingOf(result) === 'known';
 
 const blockOptions = (): BlockOptions => ({
   // Let Node decide whether to use color, so that FORCE_COLOR and NO_COLOR are respected.

@@ -92,7 +92,7 @@ async function prepareCluster({
   } catch (cause) {
     if (cause instanceof LabrysError) throw cause;
     throw new EnvironmentError(`${system.name}: setup failed: ${explain(cause)}`, {
-      hint: 'All nodes were ready. If the machine was overloaded, try again. Otherwise, check the system’s `setup`.',
+      hint: 'All nodes were ready. Check the system’s `setup`, and the nodes’ logs in the run’s directory.',
       cause,
     });
   }

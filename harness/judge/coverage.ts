@@ -22,10 +22,24 @@ export interface Coverage {
   readonly neverOk?: { readonly name: string; readonly calls: number; readonly error?: string };
 }
 
-/** Computes the coverage of a history. */
-export function coverageOf(history: History, faults: readonly RecordedFault[]): Coverage {
+/**
+ * Only faults that last at least this many seconds must overlap an operation. A shorter fault may fall between two
+ * operations, because clients pause for up to 320 ms after a failure.
+ */
+export const MIN_TESTED_S = 0.5;
+
+/**
+ * Computes the coverage of a history.
+ *
+ * @param loadEnd the time at which the load was planned to end, in seconds. A fault that begins around then may come too
+ * late for any operation, so it is not required to overlap one.
+ */
+export function coverageOf(history: History, faults: readonly RecordedFault[], loadEnd = Infinity): Coverage {
   const { length, outcome, key, keys } = history;
-  const least = leastTested(history, injectedFaults(faults));
+  const least = leastTested(
+    history,
+    injectedFaults(faults).filter(({ from }) => Math.abs(from - loadEnd) >= MIN_TESTED_S),
+  );
   /**
    * Records whether any operation succeeded on each key. It is indexed by the key's number plus one, because −1 stands
    * for no key.

@@ -2,7 +2,7 @@ import type { Verdict } from 'knossos-js';
 import type { Plan } from '../record/plan.ts';
 import { injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
 import { availabilityFindings } from './availability.ts';
-import { durationOf } from './coverage.ts';
+import { durationOf, MIN_TESTED_S } from './coverage.ts';
 import { unexplainedFindings, type Mishap } from './explanations.ts';
 import type { CutShort, RecordedCrash, HistoryStatistics } from './statistics.ts';
 import type { Finding } from './finding.ts';
@@ -206,12 +206,6 @@ function leftOutFindings({ endState, storesNothing }: HistoryStatistics): Findin
   ];
 }
 
-/**
- * Only faults that last at least this many seconds must overlap an operation. A shorter fault may fall between two
- * operations, because clients pause for up to 320 ms after a failure.
- */
-const MIN_TESTED_S = 0.5;
-
 function faultFindings({ requires }: Plan, { metrics, faults, coverage }: HistoryStatistics): Finding[] {
   const injected = injectedFaults(faults);
   const { leastTestedFault: least } = coverage;
@@ -279,7 +273,7 @@ function endFindings(
  * Returns the finding for an unexpected crash. A crash does not violate any consistency model, but a system that
  * crashes on its own is not correct either.
  */
-function crashFinding({ what, output }: RecordedCrash, allowed: boolean): Finding {
+function crashFinding({ what, output, time, lastLines }: RecordedCrash, allowed: boolean): Finding {
   const seen = `${what}${output === undefined ? '' : `. Its last output was “${output}”`}`;
   return {
     kind: 'crash',
@@ -289,6 +283,7 @@ function crashFinding({ what, output }: RecordedCrash, allowed: boolean): Findin
     enough: allowed,
     shortfall: `${seen}. If crashes are expected in this system, add --allow-crashes.`,
     reason: what,
+    cases: [{ message: [what, ...lastLines].join('\n'), from: time, to: time }],
     isBadNews: true,
   };
 }

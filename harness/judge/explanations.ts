@@ -184,6 +184,7 @@ export function unexplainedFindings(mishaps: readonly Mishap[], overload?: Overl
       enough: false,
       shortfall: `${reason}. ${which} “${commonest.message}”, first at ${moment(commonest.first)}. ${advice}`,
       reason,
+      cases: mishaps,
       ...((isDamage || !overload) && { isBadNews: true }),
       ...(isDamage && { isBasic: true }),
     },

@@ -15,6 +15,8 @@ export interface Finding extends EvidenceLine {
    * forgives such a test.
    */
   readonly isBadNews?: true;
+  /** The crashes or errors that the finding is about, each with its time in nanoseconds. */
+  readonly cases?: readonly { readonly message: string; readonly from: number; readonly to: number }[];
   /** True if a pass requires this evidence even with `--evidence basic`. */
   readonly isBasic?: true;
   /**

@@ -111,7 +111,7 @@ export async function judge(
   const properties = checkProperties(read.history, annotations, plan);
   const tell = workload.callbacks ? withHistoryOfKey : hasOwnWorkload(plan) ? withLeadUp : undefined;
   if (tell) for (const [i, checked] of checks.entries()) checks[i] = tell(checked, read.history, annotations);
-  const run = { folder, plan, ...gathered, properties, cutShort, checkMs };
+  const run = { folder, plan, ...gathered, properties, cutShort, checkMs, events: read };
   let result = withForms(resultOf({ ...run, checks }), read);
   onResult?.(result);
   options.onVerdict?.(result);

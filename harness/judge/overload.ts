@@ -1,10 +1,15 @@
+import { AFTERMATH_NS } from 'knossos-js/authoring';
 import { annotationsNamed, type Annotation } from '../record/annotations.ts';
 import { mainPhase } from '../record/main-phase.ts';
+import { punctuateForeign } from '../support/foreign-sentence.ts';
+import type { Result } from '../record/result.ts';
 import type { Finding } from './finding.ts';
 import { count } from './operation-phrases.ts';
 
 /** The machine counts as overloaded while its processes run at least this many times slower than on an idle machine. */
 export const OVERLOADED = 8;
+/** A machine that is this much slower changes no verdict, but is the likely cause if a run ends without one. */
+const SUSPECT = 4;
 /** On an overloaded machine, a pass requires this fraction of the requested rate. */
 const LEAST_RATE = 0.25;
 
@@ -22,10 +27,14 @@ export interface Overload {
  * Returns how the machine was overloaded after the time `since`, in nanoseconds, or undefined if it was not. The
  * evidence comes from the operating system, so a slow system on an idle machine never counts.
  */
-export function overloadIn(annotations: readonly Annotation[], since = -Infinity): Overload | undefined {
+export function overloadIn(
+  annotations: readonly Annotation[],
+  since = -Infinity,
+  least = OVERLOADED,
+): Overload | undefined {
   const periods = annotationsNamed(annotations, 'busy')
     .map(({ details }) => details)
-    .filter(({ slowdown = 1, until }) => slowdown >= OVERLOADED && until >= since);
+    .filter(({ slowdown = 1, until }) => slowdown >= least && until >= since);
   if (periods.length === 0) return undefined;
   const { from = 0, to = Infinity } = mainPhase(annotations) ?? {};
   const duringLoad = periods.reduce(
@@ -39,9 +48,41 @@ export function overloadIn(annotations: readonly Annotation[], since = -Infinity
   };
 }
 
+const OVERLOAD_WORDS = 'the machine was overloaded';
+
 /** Returns a clause such as `the machine was overloaded (its processes ran up to 30 times slower than usual)`. */
 export const describeOverload = ({ slowdown }: Overload): string =>
-  `the machine was overloaded (its processes ran up to ${count(Math.round(slowdown))} times slower than usual)`;
+  `${OVERLOAD_WORDS} (its processes ran up to ${count(Math.round(slowdown))} times slower than usual)`;
+
+/**
+ * Adds to the summary of a run without a verdict that the machine was overloaded, if that is the likely cause. It is if the
+ * machine was slow for most of the load, or shortly before a crash, an unexplained error or the end of the run.
+ *
+ * @param times the times of those crashes and errors, in nanoseconds
+ */
+export function withOverload<Summary extends Pick<Result, 'sentence' | 'statement' | 'reason'>>(
+  summary: Summary,
+  annotations: readonly Annotation[],
+  times: readonly number[],
+): Summary {
+  const { sentence, statement, reason } = summary;
+  const overload = overloadIn(annotations, -Infinity, SUSPECT);
+  if (reason === undefined || overload === undefined) return summary;
+  const failures = annotationsNamed(annotations, 'failed').map(({ time }) => time);
+  const slow = annotationsNamed(annotations, 'busy').filter(
+    ({ details }) => (details.slowdown ?? 1) >= SUSPECT,
+  );
+  const isClose = (time: number): boolean =>
+    slow.some(({ details }) => details.since <= time && time <= details.until + AFTERMATH_NS);
+  if (!overload.lastedMostOfLoad && ![...times, ...failures].some(isClose)) return summary;
+  const addition = ` This may be because ${describeOverload(overload)}.`;
+  const isNamed = (text: string): boolean => text.includes(OVERLOAD_WORDS);
+  return {
+    ...summary,
+    ...(!isNamed(sentence) && { sentence: `${sentence}${addition}`, statement: [...statement, addition] }),
+    ...(!isNamed(reason) && { reason: `${punctuateForeign(reason)}${addition}` }),
+  };
+}
 
 /** Returns a finding if an overloaded machine kept the load far below the requested rate, in operations per second. */
 export function starvationFindings(

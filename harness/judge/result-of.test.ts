@@ -52,6 +52,7 @@ function judged(given: Case) {
     })),
     cutShort,
     checkMs: 0,
+    events: { history, annotations },
   });
 }
 
@@ -91,6 +92,22 @@ test.for([true, false])(
     expect(findingsAt(2)).not.toContain('overloaded machine');
   },
 );
+
+test.each([
+  ['slow when the run failed', 8, 2, true],
+  ['only slightly slow', 2, 2, false],
+  ['slow long before the failure', 8, 60, false],
+])('a run that could not go on names the overload if the machine was %s', (_, slowdown, at, isNamed) => {
+  const { verdict, sentence, reason } = judged({
+    annotations: [
+      [0, 'phase', 'main'],
+      [at, 'busy', '', { details: { since: 1e9, until: 1e9, slowdown } }],
+      [at, 'failed', 'the agent is gone'],
+    ],
+  });
+  const named = [sentence, reason].map((text) => text?.includes('machine was overloaded'));
+  expect([verdict, ...named]).toEqual(['could-not-run', isNamed, isNamed]);
+});
 
 table('checks', [
   ['all hold', { checks: [{}, {}] }, 'pass'],
@@ -323,6 +340,16 @@ const UNTESTED = 'undecided: operations overlapping each fault';
 
 table('faults', [
   ['one is confirmed', { faults: [HIT] }, 'pass'],
+  ...(
+    [
+      [5.2, 'pass'],
+      [6, UNTESTED],
+    ] as const
+  ).map(([seconds, expected]): [string, Case, string] => [
+    `the load ends at ${seconds} s, and no operation overlaps one that begins at 5 s`,
+    { faults: [HIT, { from: 5, to: 7 }], plan: { phases: [{ name: 'main', seconds, faultsAllowed: true }] } },
+    expected,
+  ]),
   ['one of two is not confirmed', { faults: [HIT, { ...HIT, evidence: UNPROBED }] }, UNCONFIRMED],
   [
     'no confirmation is required',

@@ -11,11 +11,12 @@ import { cutShortOf } from './cut-short.ts';
 import { findingsOf, requiredFindings, unseenLosses } from './evidence.ts';
 import { groupsOf } from './explanations.ts';
 import { moment, plural } from './operation-phrases.ts';
-import { starvationFindings } from './overload.ts';
+import { starvationFindings, withOverload } from './overload.ts';
 import type { Finding } from './finding.ts';
 import { runsCommands, type JudgedProperties } from './properties.ts';
 import { summarize } from './sentence.ts';
 import type { CutShort, HistoryStatistics } from './statistics.ts';
+import { symptomsOf, type Events } from './symptoms.ts';
 import type { Checked } from './checked.ts';
 
 /** The input for {@link resultOf}. */
@@ -33,6 +34,7 @@ export interface ResultInput {
    */
   readonly cutShort: CutShort | undefined;
   readonly checkMs: number;
+  readonly events: Events;
 }
 
 export function resultOf(judged: ResultInput): Result {
@@ -66,9 +68,31 @@ export function resultOf(judged: ResultInput): Result {
         ]),
       ];
   const verdicts = checks.map((one) => one.verdict);
-  const verdict = verdictOf(verdicts, requiredFindings(plan, evidence), cutShort);
+  const required = requiredFindings(plan, evidence);
+  const verdict = verdictOf(verdicts, required, cutShort);
+  const suspicious = suspiciousChecks(plan, verdicts);
+  const hasBadNews = suspicious.length > 0 || required.some(({ enough, isBadNews }) => !enough && isBadNews);
   const violated = checks.find(({ shown }) => shown !== undefined);
   const shown = violated?.shown;
+  const summary = summarize({
+    verdict,
+    checks: verdicts,
+    findings: plan.requires.evidence === 'basic' ? required : evidence,
+    missing: plan.requires.evidence === 'basic' ? evidence.find(({ enough }) => !enough) : undefined,
+    statistics,
+    cutShort,
+    swarm: plan.swarm,
+    // Commands may take any amount of time, so it is no surprise if they do not reach the rate.
+    requestedRate: runsCommands(plan.requires, properties?.results ?? [])
+      ? undefined
+      : requestedRateOf(plan, statistics),
+    properties: properties?.results,
+    extents: violated?.verdict.extents ?? [],
+    violation: shown,
+  });
+  const failureTimes = required.flatMap(({ enough, cases = [] }) =>
+    enough ? [] : cases.map(({ to }) => to),
+  );
   return {
     schema: 'labrys/result@3',
     run: plan.run,
@@ -81,24 +105,15 @@ export function resultOf(judged: ResultInput): Result {
         'Not yet confirmed: the programs ran in threads that earlier tests had used. This ' +
         'result counts only if a run in fresh threads produces the same history.',
     }),
-    ...summarize({
-      verdict,
-      checks: verdicts,
-      findings: plan.requires.evidence === 'basic' ? requiredFindings(plan, evidence) : evidence,
-      missing: plan.requires.evidence === 'basic' ? evidence.find(({ enough }) => !enough) : undefined,
-      statistics,
-      cutShort,
-      swarm: plan.swarm,
-      // Commands may take any amount of time, so it is no surprise if they do not reach the rate.
-      requestedRate: runsCommands(plan.requires, properties?.results ?? [])
-        ? undefined
-        : requestedRateOf(plan, statistics),
-      properties: properties?.results,
-      extents: violated?.verdict.extents ?? [],
-      violation: shown,
+    ...withOverload(summary, judged.events.annotations, failureTimes),
+    ...(verdict === 'undecided' && hasBadNews && { hasBadNews }),
+    ...(verdict !== 'pass' && {
+      symptoms: symptomsOf(
+        plan,
+        { checks: verdicts, suspicious, findings: required, cutShort },
+        judged.events,
+      ),
     }),
-    ...(verdict === 'undecided' &&
-      hasBadNews(plan, verdicts, requiredFindings(plan, evidence)) && { hasBadNews: true }),
     ...(violated &&
       shown && {
         counterexample: {
@@ -185,15 +200,12 @@ export const hasOwnWorkload = ({ workload }: Plan): boolean =>
   workload.inSystem === true || /[/\\.]/.test(workload.name);
 
 /**
- * Returns whether an undecided run showed that something went wrong, as opposed to merely testing too little. Labrys
- * cannot tell why a user's checker has no result, so it assumes the worse reason.
+ * Returns the checks that have no result because something went wrong, and not merely because the run tested too little.
+ * Labrys cannot tell why a user's checker has no result, so it assumes the worse reason.
  */
-function hasBadNews(plan: Plan, checks: readonly Verdict[], evidence: readonly Finding[]): boolean {
-  return (
-    evidence.some(({ enough, isBadNews }) => !enough && isBadNews) ||
-    [...checks, ...leaves(checks)].some(
-      ({ valid, isSuspicious }) => valid === 'unknown' && (isSuspicious === true || hasOwnWorkload(plan)),
-    )
+function suspiciousChecks(plan: Plan, checks: readonly Verdict[]): Verdict[] {
+  return [...new Set([...checks, ...leaves(checks)])].filter(
+    ({ valid, isSuspicious }) => valid === 'unknown' && (isSuspicious === true || hasOwnWorkload(plan)),
   );
 }
 

@@ -99,6 +99,9 @@ export interface RecordedCrash {
   readonly what: string;
   /** The most informative line of the node's last output. */
   readonly output?: string;
+  readonly lastLines: readonly string[];
+  /** The time at which the crash was noticed, in nanoseconds. */
+  readonly time: number;
 }
 
 interface RecordedViolation extends Explained {
@@ -141,7 +144,7 @@ export function statistics<Options>(
   }: Pick<Plan, 'nodes' | 'clients' | 'requires'> & Partial<Plan>,
   models: readonly ModelName[] = [],
 ): HistoryStatistics {
-  const found = statisticsOfFile(history, annotations);
+  const found = statisticsOfFile(history, annotations, phases?.[0]?.seconds);
   const size = { nodes: nodes.length, clients, kills: requires.mayForget ? [] : killsOf(found.faults) };
   const leftOut = annotationsNamed(annotations, 'left out').map(({ what }) => what);
   const untested = leftOut.filter((f) => !workload.optional?.includes(f));
@@ -206,6 +209,7 @@ function killsOf(faults: readonly RecordedFault[]): NonNullable<RunSize['kills']
 export function statisticsOfFile(
   history: History,
   annotations: readonly Annotation[],
+  loadSeconds = Infinity,
 ): Omit<HistoryStatistics, 'concurrency' | 'health'> {
   const faults = recordedFaults(annotations);
   const cutShort = recordedCutShort(annotations);
@@ -213,7 +217,7 @@ export function statisticsOfFile(
   return {
     metrics: { ...metricsOf(history, annotations, faults), ...(sessions && { sessions }) },
     keys: history.keys.length,
-    coverage: coverageOf(history, faults),
+    coverage: coverageOf(history, faults, (mainPhase(annotations)?.from ?? 0) / 1e9 + loadSeconds),
     faults,
     sometimes: [],
     cutShort,
@@ -252,6 +256,8 @@ function recordedCrash({ what, time, details }: AnnotationNamed<'crash'>): Recor
   return {
     what: `${what} at ${moment(time / 1e9)}`,
     output: details?.lastLines && errorLine(details.lastLines),
+    lastLines: details?.lastLines ?? [],
+    time,
   };
 }
 

@@ -5,6 +5,7 @@ import { EnvironmentError, UsageError } from '../errors.ts';
 import { writeFailure } from '../support/inspect-error.ts';
 import { timeInName } from '../plan/run-id.ts';
 import { readTrend, type TrendLine } from '../report/trend/trend.ts';
+import { entriesOf } from '../known-problem.ts';
 import { readConfig } from '../plan/load-config.ts';
 import { Scheduler, usableProcessors } from '../run/scheduler.ts';
 import { interrupts } from '../support/interrupt.ts';
@@ -83,7 +84,7 @@ async function runTests(
   const { seed = date, shrinkMs = 60_000, stopOnViolation = false, shard } = options;
   const results = resolve(options.results ?? 'results');
 
-  const all = await readTests(lines, options);
+  const all = await readTests(lines, { ...options, known: config.known });
   const wrong = all.flatMap(({ test, problem }) => (problem === undefined ? [] : [`${test}: ${problem}`]));
   if (wrong.length === all.length) throw new UsageError(wrong.join('\n'));
   for (const line of wrong) print(`✗ ${escapeControls(line)}`);
@@ -95,7 +96,12 @@ async function runTests(
     shard?.of ?? 1,
   );
   const tests = all.map(({ test }) => ({ test, shard: shards.get(test) as number }));
-  const record = await NightRecord.begin(results, name, { tests, known: config.known ?? [], shard }, print);
+  const record = await NightRecord.begin(
+    results,
+    name,
+    { tests, known: entriesOf(config.known), shard },
+    print,
+  );
   const keep = options.keep && new KeptRuns(record, options.keep, (line) => print(escapeControls(line)));
 
   using interrupted = interrupts(print);

@@ -1,6 +1,8 @@
 /** The schemas that validate `labrys.config.ts`. The fields are documented on the types in config.ts. */
 import * as v from 'valibot';
 import type * as config from '../config.ts';
+import type * as known from '../known-problem.ts';
+import { Circumstances } from '../record/plan.ts';
 import {
   flag,
   list,
@@ -14,12 +16,23 @@ import {
   type Schema,
 } from '../support/schema.ts';
 
-export const KnownViolation = strictRecordOf<config.KnownViolation>({
-  signature: v.message(v.pipe(v.string(), v.nonEmpty()), 'a signature, as `labrys nightly` prints it'),
+const signature = v.message(v.pipe(v.string(), v.nonEmpty()), 'a signature, as Labrys prints it');
+const ofKnownProblem = {
   reason: text,
   issue: v.optional(string),
-  until: v.message(v.pipe(v.string(), v.isoDate()), "a date, like '2026-12-31'"),
+  when: v.optional(Circumstances),
+  until: v.optional(v.message(v.pipe(v.string(), v.isoDate()), "a date, like '2026-12-31'")),
   required: v.optional(flag),
+};
+
+export const KnownEntry = strictRecordOf<known.KnownEntry>({ signature, ...ofKnownProblem });
+
+export const KnownProblem = strictRecordOf<known.KnownProblem>({
+  signature: v.message(
+    v.union([signature, v.pipe(v.array(signature), v.nonEmpty())]),
+    'a signature, as Labrys prints it, or a list of signatures',
+  ),
+  ...ofKnownProblem,
 });
 
 export const KubernetesToleration = strictRecordOf<config.KubernetesToleration>({
@@ -89,6 +102,6 @@ export const Config = strictRecordOf<config.Config>({
   ssh: v.optional(SshConfig),
   kubernetes: v.optional(KubernetesConfig),
   nightly: v.optional(list(string, "a list of strings, like 'raft --nemesis kill'")),
-  known: v.optional(list(KnownViolation)),
+  known: v.optional(list(KnownProblem)),
   owners: v.optional(mapOf(list(owner, "a list of names, like ['ada']"))),
 });

@@ -5,6 +5,7 @@
 import * as v from 'valibot';
 import { parseDatabaseUrl } from '../support/database-url.ts';
 import { list, mapOf, parse, positive, record, string, type Schema } from '../support/schema.ts';
+import { KnownProblem } from './config-schema.ts';
 
 const func = v.function('a function');
 const object = record({});
@@ -66,6 +67,7 @@ export const problemsOfSystem = defaultExport('defineSystem({ … })', {
   expectedErrors: v.optional(
     v.message(v.array(v.instance(RegExp, 'a regular expression')), 'a list of regular expressions'),
   ),
+  known: v.optional(list(KnownProblem)),
   options: v.optional(object),
   bugs: v.optional(object),
   roles: v.optional(object),

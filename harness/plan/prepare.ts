@@ -13,6 +13,7 @@ import { planTest, repeatingOptions } from './plan-test.ts';
 import { resolveTest } from './resolve-test.ts';
 import { selectFaults } from './select-faults.ts';
 import { selectForms } from './select-forms.ts';
+import { withKnownProblems } from './select-known.ts';
 import { selectMachines } from './select-machines.ts';
 import { selectRuntime, type RuntimeEnvironment, type SelectedRuntime } from './select-runtime.ts';
 import { requireBoth, upgradedRecipes } from './select-upgrade.ts';
@@ -107,7 +108,7 @@ export async function prepare(
   if (traits.hasVirtualTime && needFailingDisks(faults.values())) matchesGlob('', '');
 
   const selection = { ...test, load, faults: selected, traits, nodes };
-  const plan = planTest(selection);
+  const plan = withKnownProblems(planTest(selection), system, requestedOptions);
   checkSize(plan.nodes.length, system, settings, load.workload.name);
   checkRecipes(plan, system, settings);
   return {

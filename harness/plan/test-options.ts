@@ -3,6 +3,7 @@
  * of `labrys test`, and the command that reproduces a run. To add an option, add a row here and use it in
  * `create-plan.ts` or `prepare.ts`.
  */
+import type { KnownProblem } from '../known-problem.ts';
 import type { SwarmPosition } from './swarm/role.ts';
 import * as v from 'valibot';
 import { UsageError } from '../errors.ts';
@@ -362,6 +363,8 @@ export type TestOptions = {
    * resulting faults and settings explicitly.
    */
   readonly position?: SwarmPosition;
+  /** The known problems that the configuration lists. */
+  readonly known?: readonly KnownProblem[];
 };
 
 /** Extracts an option's long flag, such as `--workload` from `-w, --workload <name>`. */

@@ -11,6 +11,7 @@ import {
   positive,
   record,
   recordOf,
+  strictRecordOf,
   string,
   text,
   wholeFrom,
@@ -18,6 +19,7 @@ import {
   type Schema,
   type TypeOf,
 } from '../support/schema.ts';
+import type * as known from '../known-problem.ts';
 import type * as system from '../system.ts';
 
 /** One entry of the fault schedule, chosen by the seed before the run and written into the plan. */
@@ -45,14 +47,62 @@ export const ScheduledFault = record({
 });
 export type ScheduledFault = TypeOf<typeof ScheduledFault>;
 
+const oneOrMore = v.message(v.pipe(v.array(text), v.nonEmpty()), 'a list of one or more strings');
+export const Circumstances = strictRecordOf<known.Circumstances>({
+  versions: v.optional(oneOrMore),
+  options: v.optional(mapOf(oneOrMore)),
+  forms: v.optional(oneOrMore),
+  after: v.optional(oneOrMore),
+  during: v.optional(oneOrMore),
+  message: v.optional(oneOrMore),
+});
+
+const ofProblem = {
+  /** A sentence that says what the problem is. */
+  reason: text,
+  /** A link to a description of the problem. */
+  issue: v.optional(string),
+  /** The last day (in UTC) on which the problem is accepted. */
+  until: v.optional(string),
+  /** Who lists the problem as known. */
+  source: oneOf('system', 'configuration'),
+};
+
+/** What the user is told about a known problem. */
+export const ProblemDescription = record(ofProblem);
+export type ProblemDescription = TypeOf<typeof ProblemDescription>;
+
+/** A known problem that a test may show. */
+const PlannedProblem = record({
+  ...ofProblem,
+  /** The part of the problem's signature that follows the workload. It is empty if any violation matches. */
+  symptom: string,
+  when: v.optional(Circumstances),
+});
+export type PlannedProblem = TypeOf<typeof PlannedProblem>;
+
+const ofSwarmCounts = {
+  tests: wholeFrom(0),
+  /** The number of tests that reached no verdict, for reasons that are not known problems. */
+  undecided: wholeFrom(0),
+  /** The number of tests that found a violation that is not known. This field is absent if there are none. */
+  violations: v.optional(wholeFrom(0)),
+  /** The number of tests that showed only known problems. This field is absent if there are none. */
+  known: v.optional(wholeFrom(0)),
+  operations: wholeFrom(0),
+};
+
+/** How the tests of a swarm ended, and how many operations they had in all. */
+export const SwarmCounts = record(ofSwarmCounts);
+export type SwarmCounts = TypeOf<typeof SwarmCounts>;
+
 /** The totals across all tests of a swarm. */
 const SwarmTotals = record({
-  tests: wholeFrom(0),
-  /** The number of tests that reached no verdict. */
-  undecided: wholeFrom(0),
-  /** Why these tests reached no verdict. The list has at most three different reasons. */
+  ...ofSwarmCounts,
+  /** The known problems that occurred, each with the number of tests that showed it. */
+  problems: v.optional(list(record({ ...ofProblem, tests: wholeFrom(1) }))),
+  /** Why tests reached no verdict. The list has at most three different reasons. */
   reasons: v.optional(list(string)),
-  operations: wholeFrom(0),
   /** The number of operations that succeeded. */
   ok: wholeFrom(0),
   /**
@@ -189,8 +239,7 @@ export const Plan = record({
   /**
    * The nightly run (`labrys nightly`) that this run belongs to. The nightly run started the test with the command line
    * `test` and the seed `seed`. For a swarm, the run's own seed is derived from `seed`. For a simulated swarm, `tests`
-   * says how many of its tests reached a verdict. `isPart` is true if the run is one of several tests in a swarm on
-   * real nodes.
+   * says how many of its tests reached a verdict.
    */
   night: v.optional(
     record({
@@ -198,7 +247,6 @@ export const Plan = record({
       test: text,
       seed: v.optional(seed),
       tests: v.optional(wholeFrom(0)),
-      isPart: v.optional(flag),
     }),
   ),
   /**
@@ -206,9 +254,9 @@ export const Plan = record({
    * tests, and the test has not yet been rerun in fresh threads.
    */
   unconfirmed: v.optional(flag),
-  /**
-   * The totals across all tests of a swarm. They are set if the swarm passed and this run was recorded to represent it.
-   */
+  /** If this run is one of several tests in a swarm, the swarm's command line without the seed, and its seed. */
+  partOf: v.optional(record({ test: text, seed })),
+  /** The totals across all tests of a swarm. They are set if this run represents the swarm. */
   swarm: v.optional(SwarmTotals),
   /**
    * What `labrys shrink` measured on real nodes, if this run is its result: how often this test failed, and how often it
@@ -253,6 +301,8 @@ export const Plan = record({
   outages: v.optional(flag),
   /** The evidence that is required for a pass. A run with less evidence is `undecided`. */
   requires: Requirements,
+  /** The known problems that the test may show. This field is absent if there are none. */
+  known: v.optional(list(PlannedProblem)),
   /**
    * The time after which a client stops waiting for a response and continues as a new process. The operation's outcome
    * is then `info` (unknown), unless a response arrives later.

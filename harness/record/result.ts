@@ -12,6 +12,7 @@ import {
   string,
   type TypeOf,
 } from '../support/schema.ts';
+import { ProblemDescription } from './plan.ts';
 import { Anomaly, Key, MapLine, Part, Verdict } from './verdict.ts';
 
 /**
@@ -221,6 +222,17 @@ export const ErrorGroup = record({
 });
 export type ErrorGroup = TypeOf<typeof ErrorGroup>;
 
+/** Something that went wrong in a run: a kind of violation, or a reason why there is no verdict. */
+export const Symptom = record({
+  /** The end of its signature, such as `set-full/lost` or `no verdict/unexpected crashes`. */
+  name: string,
+  /** The known problem that it matches, if any. */
+  known: v.optional(ProblemDescription),
+  /** A description of one occurrence. It is set if this symptom is not known but others in the run are. */
+  example: v.optional(string),
+});
+export type Symptom = TypeOf<typeof Symptom>;
+
 export const Metrics = record({
   operations: fromZero,
   ok: fromZero,
@@ -305,6 +317,11 @@ export const Result = record({
    * a nightly run that includes such a test does not pass.
    */
   hasBadNews: v.optional(flag),
+  /**
+   * What went wrong. A name appears twice if only some of its occurrences are known. This field is absent if the run
+   * passed.
+   */
+  symptoms: v.optional(list(Symptom)),
   /** The anomaly to display. It includes the complete operations, so it can be drawn without the history. */
   counterexample: v.optional(Counterexample),
   checks: list(Verdict),

@@ -2,6 +2,10 @@ import { escapeControls } from 'knossos-js/results';
 import type { Plan } from '../record/plan.ts';
 import { formatCount } from '../support/format-count.ts';
 import type { ShownOperation } from '../record/result.ts';
+import { systemName } from '../support/system-name.ts';
+import { truncate } from '../support/truncate.ts';
+
+export { systemName, truncate };
 
 export { formatCount };
 
@@ -106,15 +110,6 @@ export function fittingItems(items: readonly unknown[], limit: number, from = 0)
     fitting.push(text);
   }
   return fitting;
-}
-
-/**
- * Truncates text to `limit` characters, the last of which is `…`. Returns an empty string if only the `…` would remain.
- */
-export function truncate(text: string, limit: number): string {
-  const characters = Array.from(text);
-  if (characters.length <= limit) return text;
-  return limit < 2 ? '' : `${characters.slice(0, limit - 1).join('')}…`;
 }
 
 /** Escapes the control characters in a name from an untrusted source, and truncates it. */
@@ -379,18 +374,6 @@ export function revealsState({ f, input, outcome, output, foundNothing }: Comple
   const isAcknowledgement =
     output === undefined || (output === null && (f === 'delete' || (input !== undefined && input !== null)));
   return outcome === 'ok' && (foundNothing === true || !isAcknowledgement);
-}
-
-/**
- * Returns a short name for a system or workload that was specified by name or by path. For example, `etcd` is
- * unchanged, `./my-protocol.ts` becomes `my-protocol`, and `examples/toykv/system.ts` becomes `toykv`.
- */
-export function systemName(system: string): string {
-  const parts = system.split('/').filter((part) => part !== '');
-  const file = (parts.at(-1) ?? system).replace(/(?<=.)\.\w+$/, '');
-  const folder = parts.at(-2);
-  const isGeneric = /^(system|workload|index)$/.test(file) && folder !== undefined && !/^\.+$/.test(folder);
-  return truncate(escapeControls(isGeneric ? folder : file), 60);
 }
 
 /** Returns the name of a run's system, in a form that is safe to print. */

@@ -23,9 +23,19 @@ import {
   leadUpTitle,
 } from './lead-up.ts';
 import { causeOf, retestCommand, shrinkCommand } from './shrink-command.ts';
-import { truncate, formatCount, formatName, formatTime, plural, formatDuration } from './format.ts';
+import {
+  truncate,
+  formatCount,
+  formatName,
+  formatTime,
+  nameOfSystem,
+  plural,
+  formatDuration,
+} from './format.ts';
 import { localCommand } from '../support/hints.ts';
 import { lastOutputLines } from '../support/last-output.ts';
+import { knownProblemsIn, standingOf, unknownSignaturesOf } from '../record/signature.ts';
+import { describeCounts, describeProblem, extentOfKnown, unknownExamples } from './known-problems.ts';
 import { NO_PROOF } from '../record/statement.ts';
 
 export interface BlockOptions {
@@ -82,6 +92,7 @@ export function verdictPart(plan: Plan, result: Result, options: BlockOptions): 
       notice === undefined ? [] : wrapped([{ text: escapeControls(notice), kind: 'plain' }], paint, width),
     ),
     sentence(plan, result, paint, width),
+    known(result, paint, width),
     lastOutput(result),
     reports(result, paint, width),
     figure(result, paint, width),
@@ -134,6 +145,42 @@ function sentence(plan: Plan, result: Result, paint: Paint, width: number): stri
   const rest = result.verdict === 'pass' && plan.swarm === undefined ? [NO_PROOF] : facts;
   const parts = rest.map((text): SentencePart => ({ text: ` ${text}`, kind: 'plain' }));
   return wrapped([...sentenceParts(result), ...parts], paint, width);
+}
+
+/** Lists the known problems that the run shows. */
+function known(result: Result, paint: Paint, width: number): string[] {
+  const problems = knownProblemsIn(result.symptoms);
+  if (problems.length === 0) return [];
+  return [
+    `  ${paint(['bold', 'cyan'], `~ ${extentOfKnown(result)}`)}`,
+    ...[...problems.map(describeProblem), ...unknownExamples(result)].flatMap((text) =>
+      wrapped([{ text, kind: 'plain' }], paint, width),
+    ),
+  ];
+}
+
+/**
+ * Returns the summary of a swarm that showed known problems, given the run that represents it. The result is empty if
+ * it showed none. If it showed nothing else, the summary takes the place of the run's verdict.
+ */
+export function knownInSwarm(plan: Plan, result: Result, options: BlockOptions): string {
+  const { swarm } = plan;
+  if (swarm?.problems === undefined) return '';
+  const [paint, width] = [painter(options.colour), widthOf(options)];
+  const isAll = standingOf(result) === 'known';
+  const title = isAll
+    ? `${nameOfSystem(plan)} · swarm: only known problems`
+    : 'The swarm also showed known problems.';
+  const paragraphs = [
+    `${describeCounts(swarm)}.`,
+    ...swarm.problems.map((problem) => `In ${plural(problem.tests, 'test')}. ${describeProblem(problem)}`),
+    ...(isAll ? (swarm.reasons ?? []).map((reason) => `No verdict: ${escapeControls(reason)}`) : []),
+  ];
+  return [
+    paint(['bold', 'cyan'], `~ ${title}`),
+    ...paragraphs.map((text) => wrapped([{ text, kind: 'plain' }], paint, width).join('\n')),
+    ...(isAll ? [commands(plan, result, paint, options.folder ?? `results/${result.run}`).join('\n')] : []),
+  ].join('\n\n');
 }
 
 /**
@@ -475,5 +522,7 @@ function commands(plan: Plan, result: Result, paint: Paint, runFolder: string): 
   if (shrink !== undefined) rows.push(['shrink', paint('blue', escapeControls(localCommand(shrink)))]);
   const retest = retestCommand(plan, result);
   if (retest !== undefined) rows.push(['after a fix', paint('blue', escapeControls(localCommand(retest)))]);
+  for (const signature of unknownSignaturesOf(plan, result))
+    rows.push(['signature', escapeControls(signature)]);
   return rows.map(([label, text]) => `  ${label.padEnd(12)}${text}`);
 }

@@ -89,7 +89,7 @@ export class ResultFiles {
     // If the disk is full, delete the log of messages between nodes, to make room for recording the violation.
     if (isViolation) removeMessagesIfFull(this.#folder);
     else writeResult(this.#folder, result);
-    // In a nightly run, a swarm adds a single record to the trend file (the list of past verdicts), so its individual
+    // A swarm adds a single record to the trend file (the list of past verdicts), so its individual
     // tests add none. The exception is a run that is being rechecked, which has no `tookSeconds`. The swarm's record
     // may refer to that run, so the record is updated.
     const isLeftToSwarm = tookSeconds !== undefined && isPartialResult(plan, result);

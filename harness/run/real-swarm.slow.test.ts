@@ -29,7 +29,7 @@ async function swarmOf(
     results: results.path,
   } as const;
   const run = await runRealSwarm(
-    { system, options: {} },
+    { system, options: { seed: 2 } },
     tests.map((options, i) => ({ ...common, seed: i + 1, ...options })),
     {
       print: (line) => void printed.push(line),
@@ -58,13 +58,14 @@ test('a swarm stops at its first violation', async () => {
 });
 
 test('a swarm goes on after a known violation, and reports it only if it finds no other', async () => {
-  const known = ['raft/register'];
-  const tests = [BROKEN, {}, { ...BROKEN, workload: 'list-append' }, {}];
-  const other = await swarmOf(tests, { known });
+  const known = [{ signature: 'raft/register', reason: 'The bug is seeded.' }];
+  const tests = [BROKEN, {}, { ...BROKEN, workload: 'list-append' }, {}].map((one) => ({ ...one, known }));
+  const other = await swarmOf(tests);
   expect([other.run.plan.seed, other.announced, other.recorded]).toEqual([3, ['violation'], 3]);
-  const { run, announced, printed, recorded } = await swarmOf(tests.slice(0, 2), { known });
+  const { run, announced, printed, recorded } = await swarmOf(tests.slice(0, 2));
   expect(printed).toContainEqual(expect.stringMatching(/^a known violation in test 1 /));
   expect([run.result.verdict, announced, recorded]).toEqual(['violation', [], 2]);
+  expect(run.plan.swarm).toMatchObject({ tests: 2, undecided: 0, known: 1, problems: [{ tests: 1 }] });
 });
 
 test('in a nightly run, a swarm goes on after a violation, and announces each distinct one once', async () => {

@@ -67,6 +67,13 @@ export async function recordHistory(run: Running): Promise<Recorded> {
       return await recordEvents(run, recording);
     } catch (thrown) {
       const failed = failureOf(thrown, run);
+      // The driver records when the machine was busy, but it may not have begun, or may have been cut off.
+      const { time } = run.prepared.environment;
+      const [slowdown, now] = [Math.floor(time.slowdown?.() ?? 1), time.now()];
+      if (slowdown > 1)
+        recording.recorder.annotate('busy', 'the machine was busy', {
+          details: { since: now, until: now, slowdown },
+        });
       annotateEnd(recording.recorder, failed.cutShort);
       return failed;
     }

@@ -1,12 +1,13 @@
 /** Runs one test of a swarm on real nodes, either in the swarm's own process or in a {@link Child}. */
 import { STORED_DATA } from '../drive/stored-data.ts';
+import { covers, withoutPrefix } from '../known-problem.ts';
 import type { Test } from '../plan/command-line.ts';
 import { prepare, type PreparedTest } from '../plan/prepare.ts';
 import { hasEarlyVerdict } from '../plan/select-workload.ts';
 import type { SwarmOutcome } from '../plan/swarm/outcome.ts';
 import { modelsOf } from '../record/plan-models.ts';
 import type { Plan } from '../record/plan.ts';
-import { covers, violationsConcerning } from '../report/trend/signature.ts';
+import { isViolation, prefixOf } from '../record/signature.ts';
 import { COMMANDS } from '../workload.ts';
 import type { Judged } from './check-run.ts';
 import { recordTest } from './record-test.ts';
@@ -18,10 +19,10 @@ export interface RealSwarmOptions extends Pick<Plan, 'night'>, Pick<EngineOption
   /** The number of CPU cores that a swarm may use. With the default of 1, it runs one test at a time. */
   readonly processors?: number;
   /**
-   * The signatures of the violations that are already known, or prefixes of them. Such a violation ends neither a test
-   * nor a swarm on real nodes.
+   * The signatures of the violations that have been reported before, and are not fixed yet. Like a known violation, such
+   * a violation ends neither a test nor a swarm on real nodes.
    */
-  readonly known?: readonly string[];
+  readonly reported?: readonly string[];
   /**
    * Whether a swarm on real nodes also goes on after a violation that is not known. By default, it does if it chooses
    * among several workloads.
@@ -30,11 +31,13 @@ export interface RealSwarmOptions extends Pick<Plan, 'night'>, Pick<EngineOption
 }
 
 export interface PartRequest
-  extends Test, Pick<Plan, 'night'>, Pick<EngineOptions, 'needsMap'>, Pick<PreparedTest, 'initialCopies'> {
-  /** The command line of the whole swarm, on which the signatures of its violations are based. */
-  readonly command: string;
-  /** The signatures of the violations that are already known, or prefixes of them. */
-  readonly known: readonly string[];
+  extends
+    Test,
+    Pick<Plan, 'night' | 'partOf'>,
+    Pick<EngineOptions, 'needsMap'>,
+    Pick<PreparedTest, 'initialCopies'> {
+  /** See {@link RealSwarmOptions.reported}. */
+  readonly reported: readonly string[];
 }
 
 /** A finished test of a swarm. It does not include the history, which is large. */
@@ -45,14 +48,14 @@ export interface FinishedPart extends Judged, Required<SwarmOutcome> {
 
 /** Plans a test of a swarm, and records it in its own directory. */
 export async function runPart(
-  { system, options, night, needsMap, initialCopies, command, known }: PartRequest,
+  { system, options, night, partOf, needsMap, initialCopies, reported }: PartRequest,
   observer: Observer,
   interrupts: NonNullable<EngineOptions['interrupts']>,
 ): Promise<FinishedPart> {
-  const prepared = stoppingEarly(await prepare(system, options), command, known);
+  const alone = await prepare(system, options);
+  const prepared = stoppingEarly({ ...alone, plan: { ...alone.plan, night, partOf } }, reported);
   interrupts.discard?.throwIfAborted();
-  const plan = { ...prepared.plan, night: night && { ...night, isPart: true } };
-  const run = await recordTest({ ...prepared, plan, initialCopies }, options, observer, {
+  const run = await recordTest({ ...prepared, initialCopies }, options, observer, {
     needsMap,
     interrupts,
   });
@@ -63,20 +66,22 @@ export async function runPart(
 
 /**
  * Makes a test on real nodes stop as soon as a violation is certain, unless its options say otherwise. A test that may
- * show a known violation runs to its end, because that violation would hide any other, and may look different in
- * a part of the history. Wrong stored data is an exception, because its kind is clear at once.
- *
- * @param command See {@link PartRequest.command}.
+ * show a known or `reported` violation runs to its end, because that violation would hide any other, and may look
+ * different in a part of the history. Wrong stored data is an exception, because its kind is clear at once, and so is a
+ * failure to recover, which does not occur during the load.
  */
-export function stoppingEarly(test: PreparedTest, command: string, known: readonly string[]): PreparedTest {
+export function stoppingEarly(test: PreparedTest, reported: readonly string[]): PreparedTest {
   const { plan, workload, runtime } = test;
   if (plan.stopOnViolation !== undefined || runtime.traits.hasVirtualTime || plan.runtime === 'vm')
     return test;
-  const knownViolations = violationsConcerning(known, plan, command);
+  const knownViolations = [
+    ...(plan.known ?? []).map(({ symptom }) => symptom).filter(isViolation),
+    ...reported.flatMap((signature) => withoutPrefix(signature, prefixOf(plan)) ?? []),
+  ];
   const stops =
     hasEarlyVerdict({ workload, options: plan.workload.options, models: modelsOf(plan, workload) }) &&
     // The failure of a script is not certain until it is known whether a fault was beginning at that time.
     workload.name !== COMMANDS &&
-    knownViolations.every((one) => covers({ signature: STORED_DATA }, one));
+    knownViolations.every((one) => [STORED_DATA, 'recovery'].some((signature) => covers({ signature }, one)));
   return stops ? { ...test, knownViolations, plan: { ...plan, stopOnViolation: true } } : test;
 }

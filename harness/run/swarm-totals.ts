@@ -1,7 +1,9 @@
 import { escapeControls } from 'knossos-js/results';
+import { NO_VERDICT } from '../known-problem.ts';
 import { kindOfError } from '../support/error-kinds.ts';
-import type { Result } from '../record/result.ts';
-import type { SwarmTotals } from '../record/plan.ts';
+import type { Result, RunVerdict } from '../record/result.ts';
+import type { ProblemDescription, SwarmTotals } from '../record/plan.ts';
+import { knownProblemsIn, standingOf } from '../record/signature.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
 import type { Run } from './run-test.ts';
 import { annotationsNamed, type Annotation } from '../record/annotations.ts';
@@ -9,7 +11,10 @@ import { annotationsNamed, type Annotation } from '../record/annotations.ts';
 export const NO_TESTS: SwarmTotals = { tests: 0, undecided: 0, operations: 0, ok: 0, faults: {} };
 
 /** The contribution of one test to the totals of its swarm. */
-export interface SwarmFigures extends Pick<SwarmTotals, 'undecided' | 'operations' | 'ok' | 'rarePaths'> {
+export interface SwarmFigures extends Pick<SwarmTotals, 'operations' | 'ok' | 'rarePaths'> {
+  /** See {@link standingOf}. */
+  readonly standing: RunVerdict | 'known';
+  readonly problems: readonly ProblemDescription[];
   /** Why the test had no verdict, if it had none. */
   readonly reason?: string | undefined;
   /** The kinds of fault that were available to the swarm. See {@link PreparedTest.faultKinds}. */
@@ -18,18 +23,33 @@ export interface SwarmFigures extends Pick<SwarmTotals, 'undecided' | 'operation
   readonly faults: readonly string[];
 }
 
-/** Returns the reason why a test neither passed nor found a violation, on one line. */
-export function whyNoVerdict({ reason = '', reasonKind, evidence }: Result): string {
+/** Returns the reason why a test neither passed nor found a new violation, on one line. */
+export function whyNoVerdict({ verdict, symptoms = [], reason = '', reasonKind, evidence }: Result): string {
+  if (verdict === 'violation') {
+    const others = symptoms.flatMap(({ name, known }) => (known ? [] : name.replace(`${NO_VERDICT}/`, '')));
+    return escapeControls(`its violation is known, but there is other bad news (${others.join(', ')})`);
+  }
   const missing = reasonKind === 'too little happened' ? evidence.find(({ enough }) => !enough) : undefined;
   const detail = missing ? ` (${missing.what}: ${missing.seen}; required: ${missing.required})` : '';
   return escapeControls(`${reason}${detail}`);
 }
 
+const hasNoVerdict = (standing: SwarmFigures['standing']): boolean =>
+  standing === 'undecided' || standing === 'could-not-run';
+
+/** Returns how a test ended, in the few words with which its line in the progress of a swarm begins. */
+export function outcomeWords(result: Result): string {
+  const standing = standingOf(result);
+  if (standing === 'known') return result.verdict === 'violation' ? 'a known violation' : 'a known problem';
+  return hasNoVerdict(standing) ? 'no verdict' : standing === 'pass' ? 'no violation' : 'a violation';
+}
+
 const MAX_REASONS = 3;
 
 export const figuresOf = ({ result, annotations }: Run, faultKinds: readonly string[]): SwarmFigures => ({
-  undecided: Number(result.verdict !== 'pass'),
-  ...(result.verdict !== 'pass' && { reason: whyNoVerdict(result) }),
+  standing: standingOf(result),
+  problems: knownProblemsIn(result.symptoms),
+  ...(hasNoVerdict(standingOf(result)) && { reason: whyNoVerdict(result) }),
   operations: result.metrics.operations,
   ok: result.metrics.ok,
   faultKinds,
@@ -48,15 +68,23 @@ export function withTest(totals: SwarmTotals, test: SwarmFigures): SwarmTotals {
   const rarePaths = new Map(Object.entries(totals.rarePaths ?? {}));
   for (const [name, tests] of Object.entries(test.rarePaths ?? {}))
     rarePaths.set(name, (rarePaths.get(name) ?? 0) + tests);
-  const { reasons: known = [] } = totals;
-  const { reason } = test;
-  const isNew = reason !== undefined && !known.map(kindOfError).includes(kindOfError(reason));
-  const reasons = (isNew ? [...known, reason] : known).slice(0, MAX_REASONS);
+  const { reasons: earlier = [] } = totals;
+  const { reason, standing } = test;
+  const isNew = reason !== undefined && !earlier.map(kindOfError).includes(kindOfError(reason));
+  const reasons = (isNew ? [...earlier, reason] : earlier).slice(0, MAX_REASONS);
+  const problems = new Map(totals.problems?.map((problem) => [problem.reason, problem]));
+  for (const problem of test.problems)
+    problems.set(problem.reason, { ...problem, tests: (problems.get(problem.reason)?.tests ?? 0) + 1 });
+  const violations = (totals.violations ?? 0) + Number(standing === 'violation');
+  const known = (totals.known ?? 0) + Number(standing === 'known');
   return {
+    ...(violations > 0 && { violations }),
+    ...(known > 0 && { known }),
+    ...(problems.size > 0 && { problems: [...problems.values()] }),
     ...(reasons.length > 0 && { reasons }),
     ...(rarePaths.size > 0 && { rarePaths: Object.fromEntries(rarePaths) }),
     tests: totals.tests + 1,
-    undecided: totals.undecided + test.undecided,
+    undecided: totals.undecided + Number(hasNoVerdict(standing)),
     operations: totals.operations + test.operations,
     ok: totals.ok + test.ok,
     faults,

@@ -1,10 +1,10 @@
 /** Implements `labrys test`, either in the command's own process or in a child process. */
 import { EnvironmentError } from '../errors.ts';
-import { reproduceCommand, type Test } from '../plan/command-line.ts';
+import type { Test } from '../plan/command-line.ts';
 import { isSwarm } from '../plan/parse.ts';
-import { divideRealSwarm, divideSwarm } from '../plan/swarm/divide.ts';
+import { divideRealSwarm, divideSwarm, partOf } from '../plan/swarm/divide.ts';
 import { swarmWorkloadsOf } from '../plan/swarm/draw-test.ts';
-import { recordedOf } from '../plan/swarm/outcome.ts';
+import { hasNewViolation, recordedOf } from '../plan/swarm/outcome.ts';
 import { prepare, type PreparedTest } from '../plan/prepare.ts';
 import { seedOf, type TestOptions } from '../plan/test-options.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
@@ -16,7 +16,7 @@ import { Scheduler } from './scheduler.ts';
 import { searchSwarm, type SearchOptions } from './search.ts';
 import type { Print } from './store.ts';
 import { stoppingEarly, type RealSwarmOptions } from './swarm-part.ts';
-import { NO_TESTS, whyNoVerdict, withTest } from './swarm-totals.ts';
+import { NO_TESTS, outcomeWords, withTest } from './swarm-totals.ts';
 import { ThreadPolicy, withReusedThreads, type TrialRun } from './thread-policy.ts';
 import type { Selected } from './try-one.ts';
 import { waitingFor } from '../support/waiting.ts';
@@ -38,7 +38,7 @@ export async function testSystem(
   observer: Observer,
   { selected: given, realSwarmMs, ...ofSwarm }: TestSystemOptions = {},
 ): Promise<Concluded> {
-  const { night, needsMap, processors = 1, known = [] } = ofSwarm;
+  const { night, needsMap, processors = 1, reported = [] } = ofSwarm;
   const began = performance.now();
   const { system, options } = test;
   const seeded = { system, options: { ...options, seed: seedOf(options) } };
@@ -62,6 +62,7 @@ export async function testSystem(
     const plan = {
       ...prepared.plan,
       night: night && { ...night, tests: selected.decided },
+      partOf: selected.swarm && partOf(seeded),
       swarm: selected.swarm,
     };
     return [selected, { ...prepared, plan }];
@@ -73,11 +74,10 @@ export async function testSystem(
     const tests = divideRealSwarm({ ...seeded.options, time: options.time ?? realSwarmMs });
     if (tests.length > 1) {
       const { keepsGoing = isOpenEnded(options, prepared) } = ofSwarm;
-      return await runRealSwarm(test, tests, observer, { ...ofSwarm, keepsGoing });
+      return await runRealSwarm(seeded, tests, observer, { ...ofSwarm, keepsGoing });
     }
   }
-  if (night || isSwarm(options.nemesis))
-    prepared = stoppingEarly(prepared, night?.test ?? reproduceCommand(test), known);
+  if (night || isSwarm(options.nemesis)) prepared = stoppingEarly(prepared, reported);
   if (selected.verdict === 'violation' && threads.reusesThreads(prepared)) {
     const confirmed = await recordConfirmed(prepared, selected.violation, options, observer, {
       began,
@@ -154,15 +154,19 @@ export async function selectTest(
   let totals = NO_TESTS;
   let violation: TrialRun | undefined;
   for await (const { tried, run } of searchSwarm(swarm, search)) {
-    const { options, verdict, hasBadNews, plan, result } = tried;
-    done.push({ options, verdict, hasBadNews, sentence: result.sentence });
-    totals = withTest(totals, tried.figures);
-    const outcome = verdict === 'pass' ? 'no violation' : 'no verdict';
-    if (verdict === 'violation') violation = run;
-    else print(`${outcome} in test ${done.length}${count}: ${localCommand(plan.reproduce)}`);
-    if (verdict !== 'pass' && verdict !== 'violation') print(`  ${whyNoVerdict(result)}`);
+    const { options, verdict, hasBadNews, isKnown, plan, result, figures } = tried;
+    done.push({ options, verdict, hasBadNews, isKnown, sentence: result.sentence });
+    totals = withTest(totals, figures);
+    if (hasNewViolation(tried)) violation = run;
+    else print(`${outcomeWords(result)} in test ${done.length}${count}: ${localCommand(plan.reproduce)}`);
+    if (figures.reason !== undefined) print(`  ${figures.reason}`);
   }
   const decided = done.filter(({ verdict }) => verdict === 'pass' || verdict === 'violation').length;
-  const recorded = { ...recordedOf(done), decided, violation, isDistrusted: search.threads?.isDistrusted };
-  return recorded.verdict === 'pass' ? { ...recorded, swarm: totals } : recorded;
+  return {
+    ...recordedOf(done),
+    decided,
+    violation,
+    swarm: totals,
+    isDistrusted: search.threads?.isDistrusted,
+  };
 }

@@ -9,6 +9,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { ClientError, EnvironmentError } from '../errors.ts';
+import { standingOf } from '../record/signature.ts';
 import type { SwarmOutcome } from '../plan/swarm/outcome.ts';
 import { openEnvironment, type PreparedTest } from '../plan/prepare.ts';
 import type { RuntimeEnvironment } from '../plan/select-runtime.ts';
@@ -204,9 +205,12 @@ export const hasCrashed = ({ plan, annotations }: Pick<Run, 'plan' | 'annotation
  */
 export function outcomeOf(run: Run): Required<SwarmOutcome> {
   const { result, failure } = run;
+  const { verdict } = result;
+  const standing = standingOf(result);
+  if (standing !== verdict) return { verdict, hasBadNews: standing !== 'known', isKnown: true };
   const isEnvironment = failure instanceof EnvironmentError && !(failure instanceof ClientError);
   const hasFailed = result.verdict === 'could-not-run' && !(isEnvironment && result.metrics.operations === 0);
-  return { verdict: result.verdict, hasBadNews: hasFailed || result.hasBadNews === true || hasCrashed(run) };
+  return { verdict, hasBadNews: hasFailed || result.hasBadNews === true || hasCrashed(run), isKnown: false };
 }
 
 function kindOf(run: Run | undefined): Attempt['outcome'] {

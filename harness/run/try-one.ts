@@ -3,7 +3,7 @@ import type { Test } from '../plan/command-line.ts';
 import type { Work } from '../plan/swarm/budget.ts';
 import { kit } from '../plan/swarm/kinds.ts';
 import { stepsOf } from '../plan/swarm/role.ts';
-import type { SwarmOutcome } from '../plan/swarm/outcome.ts';
+import { hasNewViolation, type SwarmOutcome } from '../plan/swarm/outcome.ts';
 import { prepare } from '../plan/prepare.ts';
 import type { TestOptions } from '../plan/test-options.ts';
 import { annotationsNamed, type AnnotationNamed } from '../record/annotations.ts';
@@ -22,7 +22,7 @@ export interface Trial extends Required<SwarmOutcome> {
   readonly result: Result;
   /** True if the test ran in reused threads. See {@link TrialRun.hasReused}. */
   readonly hasReused: boolean;
-  /** True if the test found a violation or could not start, in which case its swarm runs no more tests. */
+  /** True if the test found a violation that is not known, or could not start, in which case its swarm runs no more tests. */
   readonly endsSwarm: boolean;
   readonly work: Work;
   readonly figures: SwarmFigures;
@@ -78,15 +78,16 @@ export async function tryOne(
   const { plan, result, annotations, hasReused } = run;
   const roles = annotationsNamed(annotations, 'role');
   const { position } = options;
+  const outcome = outcomeOf(run);
   const tried: Trial = {
-    ...outcomeOf(run),
+    ...outcome,
     // A simulation does not depend on the environment, so a test that cannot run is never forgiven.
-    ...(result.verdict === 'could-not-run' && { hasBadNews: true }),
+    ...(result.verdict === 'could-not-run' && !outcome.isKnown && { hasBadNews: true }),
     options,
     plan,
     result,
     hasReused,
-    endsSwarm: result.verdict === 'violation' || run.failure !== undefined,
+    endsSwarm: hasNewViolation(outcome) || run.failure !== undefined,
     work: {
       events: run.events,
       elements: run.elements,

@@ -3,10 +3,10 @@ import { setTimeout } from 'node:timers/promises';
 import { STORED_DATA } from '../drive/stored-data.ts';
 import { Excerpts } from '../judge/excerpt.ts';
 import { violationSoFar } from '../judge/judge.ts';
+import { covers } from '../known-problem.ts';
 import type { OpenTest } from '../plan/prepare.ts';
 import { modelsOf } from '../record/plan-models.ts';
 import type { Recorder } from '../record/recorder.ts';
-import { covers } from '../report/trend/signature.ts';
 import type { Store } from './store.ts';
 
 /** The least time between two checks of the history, in milliseconds. */

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { prepare } from '../../harness/plan/prepare.ts';
 import { parseOptions } from '../../harness/plan/test-options.ts';
 import { runTest, type Run } from '../../harness/run/run-test.ts';
-import { signaturesOf } from '../../harness/report/trend/signature.ts';
+import { signaturesOf } from '../../harness/record/signature.ts';
 import { VARIANTS } from './store/mistakes.ts';
 import { WEAK_VARIANTS, keysOf } from './cells.ts';
 

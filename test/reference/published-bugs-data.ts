@@ -1,10 +1,9 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import type { KnownViolation } from '../../harness/config.ts';
+import { covers, type KnownEntry } from '../../harness/known-problem.ts';
 import { leaves } from '../../harness/record/leaves.ts';
 import type { Result } from '../../harness/record/result.ts';
-import { covers } from '../../harness/report/trend/signature.ts';
 import { argumentsOf } from '../../harness/support/shell-words.ts';
 import type { System } from '../../harness/system.ts';
 
@@ -118,7 +117,7 @@ export function runOf(
  * showed. If they have none in common, it requires any violation from the checker that found the bug, because a nightly
  * run could otherwise find the bug and still fail. If they have no checker in common either, the first entry is required instead.
  */
-export async function knownViolationsOf(bug: PublishedBug): Promise<readonly KnownViolation[]> {
+export async function knownViolationsOf(bug: PublishedBug): Promise<readonly KnownEntry[]> {
   const prefix = await signatureOf(bug);
   const runs = bug.runs.flatMap(({ version, anomalies }) =>
     version === bug.affected && anomalies !== undefined ? [anomalies] : [],
@@ -136,7 +135,7 @@ export async function knownViolationsOf(bug: PublishedBug): Promise<readonly Kno
 }
 
 /** Returns the known violation that other bugs cause in the fixed version of a bug, or an empty list if there is none. */
-export async function knownViolationsOfFixed(bug: PublishedBug): Promise<readonly KnownViolation[]> {
+export async function knownViolationsOfFixed(bug: PublishedBug): Promise<readonly KnownEntry[]> {
   const { fixed, fixedAlsoShows } = bug;
   if (fixed === undefined || fixedAlsoShows === undefined) return [];
   const signature = `${await signatureOf({ ...bug, affected: fixed })}/${fixedAlsoShows}`;

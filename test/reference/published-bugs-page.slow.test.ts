@@ -5,7 +5,8 @@ import { divideRealSwarm } from '../../harness/plan/swarm/divide.ts';
 import { problemsOfConfig } from '../../harness/plan/load-config.ts';
 import { TIME_MS } from '../../harness/plan/test-options.ts';
 import * as samples from '../../harness/report/testing/runs.ts';
-import { covers, signaturesOf } from '../../harness/report/trend/signature.ts';
+import { covers, entriesOf } from '../../harness/known-problem.ts';
+import { signaturesOf } from '../../harness/record/signature.ts';
 import { argumentsOf } from '../../harness/support/shell-words.ts';
 import {
   knownViolationsOf,
@@ -74,10 +75,12 @@ test('no fixed version is allowed to fail because another bug affects it', async
   for (const bug of publishedBugs()) {
     if (bug.fixed === undefined || bug.missed !== undefined) continue;
     const signature = await signatureOf({ ...bug, affected: bug.fixed });
-    expect(config.known?.filter((entry) => covers(entry, signature))).toEqual([]);
+    expect(entriesOf(config.known).filter((entry) => covers(entry, signature))).toEqual([]);
     const identifying = bug.runs.flatMap(({ anomalies = [] }) =>
       anomalies.map((one) => `${signature}/${one}`),
     );
-    expect(config.known?.filter((entry) => identifying.some((one) => covers(entry, one)))).toEqual([]);
+    expect(entriesOf(config.known).filter((entry) => identifying.some((one) => covers(entry, one)))).toEqual(
+      [],
+    );
   }
 });

@@ -89,7 +89,7 @@ function missOf(bug: PublishedBug): string {
 const hiddenOf = ({ hiddenBy }: PublishedBug): string =>
   hiddenBy === undefined
     ? ''
-    : ` The swarm may stop first at another bug, so the measurement lists \`${hiddenBy.join('`, `')}\` as [known](../how-to/nightly.md#known-violations).`;
+    : ` The swarm may stop first at another bug, so the measurement lists \`${hiddenBy.join('`, `')}\` as [known](../how-to/known-problems.md).`;
 
 const entryOf = (bug: PublishedBug, text: string | undefined): string =>
   `**[${bug.name}](${bug.source})** (\`${bug.id}\`).${text === undefined ? '' : ` ${text}`}${hiddenOf(bug)}

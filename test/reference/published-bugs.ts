@@ -59,8 +59,17 @@ async function measure(
   version: string,
   seed: number,
 ): Promise<{ result: Result; seconds: number }> {
-  const options = [...argumentsOf(testOf(bug, version)), '--seed', String(seed), '--results', values.results];
-  options.push('--config', await writeConfigFor(bug, values.results));
+  const [, ...ofTest] = argumentsOf(testOf(bug, version));
+  const config = await writeConfigFor(bug, values.results);
+  const options = [
+    withoutKnownProblems(bug.system),
+    ...ofTest,
+    '--seed',
+    String(seed),
+    '--results',
+    values.results,
+  ];
+  options.push('--config', config);
   const { stdout, stderr, durationMs } = await execa(
     process.execPath,
     [join(root, 'harness/cli/bin.js'), 'test', ...options, '--keep-data', 'never', '--json', '--quiet'],
@@ -73,6 +82,17 @@ async function measure(
   console.log(`  ${result.sentence}`);
   if (result.verdict === 'violation') console.log(`  anomalies: ${anomaliesIn(result).join(', ')}`);
   return { result, seconds };
+}
+
+/**
+ * Writes a copy of an included system that declares no known problems, and returns its path. A swarm would otherwise go on
+ * after finding the bug that is being measured.
+ */
+function withoutKnownProblems(system: string): string {
+  const path = join(values.results, `${system}.mts`);
+  const original = JSON.stringify(join(root, 'docker/products', system, 'system.ts'));
+  writeFileSync(path, `import system from ${original};\nexport default { ...system, known: [] };\n`);
+  return path;
 }
 
 /**

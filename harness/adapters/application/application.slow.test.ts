@@ -127,7 +127,7 @@ test('a test of the default length goes on until each service has been killed an
 
 test('a swarm on real nodes stops at the first violation of an invariant', async () => {
   const prepared = await prepare(SHOP, { runtime: 'local', workload: 'orders', nemesis: 'kill', seed: 1 });
-  expect(stoppingEarly(prepared, '', []).plan.stopOnViolation).toBe(true);
+  expect(stoppingEarly(prepared, []).plan.stopOnViolation).toBe(true);
 });
 
 test('an action that comes after another always finds its result, and the report shows each request with its node', async () => {

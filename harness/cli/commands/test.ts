@@ -1,4 +1,3 @@
-import { acceptedSignatures } from '../../nightly/campaign/known-violations.ts';
 import type { Test } from '../../plan/command-line.ts';
 import { withRuntimeOf } from '../../plan/compose/compose-file.ts';
 import { installVersions, runInstaller } from '../../plan/install-version.ts';
@@ -7,6 +6,7 @@ import { isSwarm } from '../../plan/parse.ts';
 import { needsNamespaces } from '../../plan/select-runtime.ts';
 import { parseOptions, TIME_MS } from '../../plan/test-options.ts';
 import { exitCodes } from '../../record/exit-codes.ts';
+import { standingOf } from '../../record/signature.ts';
 import type { Observer } from '../../run/run-test.ts';
 import { usableProcessors } from '../../run/scheduler.ts';
 import { printError } from '../../support/output.ts';
@@ -21,15 +21,14 @@ export async function test(system: string, { json, quiet = false, ...given }: Te
   // The engine is loaded only now, because the process may have been restarted.
   const { testSystem } = await import('../../run/test-system.ts');
   const { RunPrinter } = await import('../print.ts');
-  const isRealSwarm = isSwarm(options.nemesis) && options.runtime !== 'sim';
-  const known = isRealSwarm ? acceptedSignatures((await readConfig(options.config)).known) : [];
+  const { known } = await readConfig(options.config);
   const printer = new RunPrinter({ json });
   const onVerdict: Observer['onVerdict'] = (judged) => {
     view.clear();
     printer.verdict(judged);
   };
   const run = await testSystem(
-    { system, options },
+    { system, options: { ...options, known } },
     {
       ...view,
       onVerdict,
@@ -42,10 +41,12 @@ export async function test(system: string, { json, quiet = false, ...given }: Te
         printer.withdraw();
       },
     },
-    { processors: usableProcessors(), realSwarmMs: TIME_MS.realSwarm, known },
+    { processors: usableProcessors(), realSwarmMs: TIME_MS.realSwarm },
   );
   await printer.finish(run);
-  const exitCode = exitCodes[run.result.verdict];
+  // Known problems do not fail a swarm, but they do fail a single test, whose purpose is often to reproduce one.
+  const standing = isSwarm(options.nemesis) ? standingOf(run.result) : run.result.verdict;
+  const exitCode = exitCodes[standing === 'known' ? 'pass' : standing];
   // A confirmed violation determines the exit code even if the run was interrupted.
   return run.interrupted && (exitCode !== 1 || run.plan.unconfirmed) ? 130 : exitCode;
 }

@@ -1,14 +1,16 @@
+import type { ProblemDescription } from '../../record/plan.ts';
 import type { RunVerdict } from '../../record/result.ts';
+import { knownProblemsIn, standingOf } from '../../record/signature.ts';
 import { bySeverity } from '../../report/headline.ts';
 import { hardestOf, type Absence } from '../../report/trend/absence.ts';
 import { signatureStates, type SignatureState } from '../../report/trend/signature-states.ts';
-import { isAccepted, isKnown, knownStatus, type KnownStatus } from './known-violations.ts';
+import { knownStatus, type KnownStatus } from './known-violations.ts';
 import { joinNights, testsOf, type NightPlan } from './night-plan.ts';
-import { isNight, type Searched, type TrendLine } from '../../report/trend/trend.ts';
+import { isNight, knownAs, type Searched, type TrendLine } from '../../report/trend/trend.ts';
 
 /**
- * The result of a test in one nightly run, across all of its seeds. `known` means that the test showed a violation that
- * the configuration lists as known. For a test with a seeded bug, `found` and `missed` say whether the bug was
+ * The result of a test in one nightly run, across all of its seeds. `known` means that everything that went wrong is a
+ * known problem. For a test with a seeded bug, `found` and `missed` say whether the bug was
  * detected.
  */
 export type NightOutcome = RunVerdict | 'known' | 'found' | 'missed';
@@ -98,9 +100,7 @@ export interface Campaign {
  */
 export function campaignOf(all: readonly TrendLine[], plan?: NightPlan): Campaign {
   const ofNights = all.filter(({ night }) => isNight(night));
-  const lines = (ofNights.length > 0 ? ofNights : all).map((line) =>
-    line.night === plan?.night ? { ...line, known: isKnown(line, plan) } : line,
-  );
+  const lines = ofNights.length > 0 ? ofNights : all;
   // Order the nightly runs as they appear in `trend.jsonl` rather than by date, because the clock may have been wrong.
   // The latest nightly run may not appear in the file yet.
   const earlier = new Set(lines.map(({ night }) => night));
@@ -108,7 +108,7 @@ export function campaignOf(all: readonly TrendLine[], plan?: NightPlan): Campaig
   const nights = [...earlier, ...(plan === undefined ? [] : [plan.night])];
   const states = signatureStates(lines, nights);
   const known = plan === undefined ? [] : knownStatus(plan, lines, states);
-  const unexpected = states.filter(({ signature }) => !isAccepted(known, signature));
+  const unexpected = states.filter((state) => !isAccepted(state, nights));
   const fresh = new Set(unexpected.flatMap(({ kind, line }) => (isFresh({ kind }) ? [line] : [])));
   const byTest = Map.groupBy(lines, ({ test }) => test);
   const tests = [...byTest].map(([test, linesOfTest]): CampaignTest => {
@@ -148,6 +148,10 @@ export function lastNightOf(lines: readonly TrendLine[], [first, ...others]: rea
 export const ranLast = ({ nights, tests }: Campaign): readonly CampaignTest[] =>
   tests.filter((test) => test.nights.at(-1)?.night === nights.at(-1));
 
+/** Returns whether a violation appeared in the latest of these nightly runs, and was known each time. */
+export const isAccepted = ({ signature, last }: SignatureState, nights: readonly string[]): boolean =>
+  last.night === nights.at(-1) && knownAs(last, signature) !== undefined;
+
 /** Returns whether a violation is new, or has reappeared after being fixed. */
 export const isFresh = (change: Pick<Change | SignatureState, 'kind'> | undefined): boolean =>
   change?.kind === 'new' || change?.kind === 'returned';
@@ -164,8 +168,10 @@ function missingOf(plan: NightPlan, lines: readonly TrendLine[]): readonly strin
  * represent the test.
  */
 function nightOf(night: string, runs: readonly TrendLine[], fresh: ReadonlySet<TrendLine>): Night {
-  const severity = ({ verdict, known }: TrendLine): number =>
-    known ? bySeverity.length - 1.5 : bySeverity.indexOf(verdict);
+  const severity = (line: TrendLine): number => {
+    const standing = standingOf(line);
+    return standing === 'known' ? bySeverity.length - 1.5 : bySeverity.indexOf(standing);
+  };
   // A run that was cut short by the time budget says nothing about the system, so it counts only if there are no other
   // runs.
   const complete = runs.filter(({ budgetEndedBefore }) => budgetEndedBefore !== 'verdict');
@@ -173,23 +179,28 @@ function nightOf(night: string, runs: readonly TrendLine[], fresh: ReadonlySet<T
   // If all runs passed, choose the last one, because the directories of the earlier passing runs have been removed.
   const [worst] = (
     counted.every(({ verdict }) => verdict === 'pass') ? counted.toReversed() : counted
-  ).toSorted((a, b) => severity(a) - severity(b) || Number(fresh.has(b)) - Number(fresh.has(a))) as [
-    TrendLine,
-  ];
+  ).toSorted(
+    (a, b) =>
+      severity(a) - severity(b) ||
+      Number(fresh.has(b)) - Number(fresh.has(a)) ||
+      Number(!!b.swarm) - Number(!!a.swarm),
+  ) as [TrendLine];
   const searched = runs.findLast((run) => run.searched)?.searched;
   return { night, outcome: outcomeOf(worst), worst, runs, searched };
 }
 
 /** Returns the outcome of a single run. For a test with a seeded bug, a violation is the expected result. */
-export function outcomeOf({ bug, verdict, known }: TrendLine): NightOutcome {
-  if (verdict === 'violation' && known) return 'known';
-  if (bug === undefined || verdict === 'could-not-run') return verdict;
-  return verdict === 'violation' ? 'found' : 'missed';
+export function outcomeOf(line: TrendLine): NightOutcome {
+  const standing = standingOf(line);
+  if (line.bug === undefined || standing === 'could-not-run') return standing;
+  return standing === 'violation' ? 'found' : 'missed';
 }
 
 /** Returns the violations of a test that are neither fixed nor listed as known. */
 const openIn = (test: string, states: readonly SignatureState[]): readonly Absence[] =>
-  states.flatMap(({ open }) => open.filter(({ last }) => last.test === test && !last.known));
+  states.flatMap(({ signature, open }) =>
+    open.filter(({ last }) => last.test === test && !knownAs(last, signature)),
+  );
 
 /** Returns the violations whose fix was confirmed by this test in the given nightly run. */
 const fixedIn = (test: string, states: readonly SignatureState[], night?: string): readonly Absence[] =>
@@ -229,14 +240,32 @@ function changeOf(
     case 'missed':
     case 'undecided':
     case 'could-not-run':
-    case 'known':
       return { kind: last.outcome };
     case 'found':
       return undefined;
+    case 'known':
     case 'pass': {
       // A test does not count as fixed while any of its other violations may still be present.
       if (openIn(last.worst.test, states).length > 0) return { kind: 'not seen' };
-      return fixedIn(last.worst.test, states, last.night).length > 0 ? { kind: 'fixed' } : undefined;
+      if (fixedIn(last.worst.test, states, last.night).length > 0) return { kind: 'fixed' };
+      return last.outcome === 'known' && isNewlyKnown(nights) ? { kind: 'known' } : undefined;
     }
   }
 }
+
+/**
+ * Returns whether a test's known result is news. It is if the test failed in its previous nightly run, or if it shows a
+ * known problem that none of its earlier nightly runs showed. Random tests often alternate between passing and showing a
+ * known problem, which is no change.
+ */
+function isNewlyKnown(nights: readonly Night[]): boolean {
+  const previous = nights.at(-2)?.outcome;
+  if (previous === undefined) return false;
+  if (previous !== 'known' && previous !== 'pass') return true;
+  const earlier = new Set(problemsOf(nights.slice(0, -1)).map(({ reason }) => reason));
+  return problemsOf(nights.slice(-1)).some(({ reason }) => !earlier.has(reason));
+}
+
+/** Returns the known problems that a test showed in these nightly runs. */
+export const problemsOf = (nights: readonly Night[]): readonly ProblemDescription[] =>
+  knownProblemsIn(nights.flatMap(({ runs }) => runs.flatMap(({ symptoms = [] }) => symptoms)));

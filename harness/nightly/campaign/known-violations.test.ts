@@ -1,26 +1,31 @@
 import { expect, test } from 'vitest';
-import type { KnownViolation } from '../../config.ts';
+import { covers, hasExpired, type KnownEntry } from '../../known-problem.ts';
 import * as samples from '../../report/testing/runs.ts';
-import { isKnown, type KnownStatus } from './known-violations.ts';
+import type { KnownStatus } from './known-violations.ts';
 import type { NightPlan } from './night-plan.ts';
 import { campaignOf, type Change } from './campaign.ts';
-import { signaturesOf } from '../../report/trend/signature.ts';
+import { signaturesOf } from '../../record/signature.ts';
 import { noteOf } from '../reports/sentences.ts';
 import { headlineOf } from '../overview/summary.ts';
 import { trendLine, type TrendLine } from '../../report/trend/trend.ts';
 
 const base = trendLine(samples.staleRead().plan, samples.staleRead().result);
-const entry: KnownViolation = { signature: 'kv/set/lost', reason: 'by design', until: '2026-10-20' };
+const entry: KnownEntry = { signature: 'kv/set/lost', reason: 'by design', until: '2026-10-20' };
 const nightName = (n: number) => `2026-10-${String(n).padStart(2, '0')}T02-00-00`;
 
 /**
  * Builds the nightly results of one test from a string. Each word is a night, and each letter is a run: `p` passed, `l`
- * showed the known violation, `n` showed a different violation, `b` showed both, and `c` could not run. A capital
+ * showed the known violation, `u` showed its signature in other circumstances, `n` showed a different violation, `b` showed both, and `c` could not run. A capital
  * letter means that the run reused the most recent seed that showed the known violation.
  */
-function campaign(words: string, known: readonly KnownViolation[] = [entry]) {
+function campaign(
+  words: string,
+  known: readonly KnownEntry[] = [entry],
+  source: 'system' | 'configuration' = 'configuration',
+) {
   const shown: Readonly<Record<string, readonly string[]>> = {
     l: ['kv/set/lost/insert'],
+    u: ['kv/set/lost/insert'],
     n: ['kv/set/unexpected'],
     b: ['kv/set/lost/insert', 'kv/set/unexpected'],
   };
@@ -28,7 +33,7 @@ function campaign(words: string, known: readonly KnownViolation[] = [entry]) {
     format: 'labrys/night@1',
     night: nightName(n),
     tests: [{ test: 'mine', shard: 1 }],
-    known,
+    known: source === 'system' ? [] : known,
   });
   let seed = 0;
   const nights = words.split(' ');
@@ -46,7 +51,12 @@ function campaign(words: string, known: readonly KnownViolation[] = [entry]) {
         verdict,
         signatures,
       };
-      return { ...line, known: isKnown(line, planOf(i + 1)) };
+      const symptoms = signatures.map((name) => {
+        const match = known.find((one) => covers(one, name) && !hasExpired(one, line.night));
+        const isListed = match !== undefined && !/u/i.test(letter);
+        return { name, ...(isListed && { known: { reason: match.reason, source } }) };
+      });
+      return { ...line, symptoms };
     }),
   );
   return campaignOf(lines, planOf(nights.length));
@@ -69,7 +79,15 @@ test.each<readonly [nights: string, change: Change['kind'] | undefined, state: K
   ['l ppppppppppC', 'could-not-run', 'absent'],
   ['l ppppppppppN', 'new', 'fixed'],
   ['l b l b', 'still', 'shown'],
-  ['l pPPL', 'known', 'shown'],
+  ['l pPPL', undefined, 'shown'],
+  // A known result is a change only once, even if the test passes in between.
+  ['l', undefined, 'shown'],
+  ['l l', undefined, 'shown'],
+  ['l p l', undefined, 'shown'],
+  ['u l', 'known', 'shown'],
+  // The same signature is news if it appears in circumstances that the entry does not describe.
+  ['l u', 'new', 'shown'],
+  ['l lul', 'new', 'shown'],
   [Array(21).fill('l').join(' '), 'new', 'expired'],
 ])('after the nightly runs %s, the change is %s and the known violation is %s', (nights, change, state) => {
   const { tests, known } = campaign(nights);
@@ -77,11 +95,17 @@ test.each<readonly [nights: string, change: Change['kind'] | undefined, state: K
 });
 
 test('the headline asks to remove the entry of a fixed violation', () => {
-  expect(headlineOf(campaign('l l')).text).toBe('No new violation, 1 known violation');
+  expect(headlineOf(campaign('l l')).text).toBe('No new violation, 1 test with known problems');
   expect(headlineOf(campaign('l Ppppppppppp')).text).toBe('1 known violation fixed: remove its entry');
   expect(campaign('l Ppp').known.map((status) => noteOf(status)?.text)).toEqual([
     expect.stringMatching(/took 1 test to find.* 2 tests with new seeds.* fixed after 10/),
   ]);
+});
+
+test('nobody is asked to confirm the fix of a problem that the system itself declares', () => {
+  const { states, tests } = campaign('l p l Ppppppppppp', [entry], 'system');
+  expect([states, tests[0]?.change]).toEqual([[], undefined]);
+  expect(campaign('l lu', [entry], 'system').tests[0]?.change).toEqual({ kind: 'new' });
 });
 
 test('a required violation must appear in every nightly run', () => {

@@ -1,12 +1,12 @@
-import type { KnownViolation } from '../../config.ts';
+import { covers, hasExpired, type KnownEntry } from '../../known-problem.ts';
+import { isViolation, standingOf } from '../../record/signature.ts';
 import { hardestOf, type Absence } from '../../report/trend/absence.ts';
 import type { SignatureState } from '../../report/trend/signature-states.ts';
 import type { NightPlan } from './night-plan.ts';
-import { covers } from '../../report/trend/signature.ts';
 import type { TrendLine } from '../../report/trend/trend.ts';
 
 export interface KnownStatus {
-  readonly entry: KnownViolation;
+  readonly entry: KnownEntry;
   /**
    * The state of the known violation after the latest nightly run:
    *
@@ -15,7 +15,7 @@ export interface KnownStatus {
    * - `absent`: it was not found, which may be due to chance.
    * - `fixed`: all of its signatures are fixed (see {@link SignatureState}), so the entry should be removed.
    * - `missed`: it was not found, even though the entry is `required`.
-   * - `not run`: none of the tests that ran has ever shown it.
+   * - `not run`: none of the tests that ran has ever shown it, or it is not a violation, so no fix is tracked.
    */
   readonly state: 'shown' | 'expired' | 'absent' | 'fixed' | 'missed' | 'not run';
   /**
@@ -25,36 +25,14 @@ export interface KnownStatus {
   readonly absence?: Absence;
 }
 
-/** Returns whether a day, such as `2026-12-31`, had already passed when the given nightly run began. */
-const isOver = (day: string, night: string): boolean => night.slice(0, 10) > day;
+/** Returns whether known problems account for everything that went wrong in a run. */
+export const isKnown = (line: TrendLine): boolean => standingOf(line) === 'known';
 
-/**
- * Returns the signatures of the known violations that have not expired.
- *
- * @param night The name of a nightly run, or any other text that begins with a date. The default is the current date.
- */
-export const acceptedSignatures = (
-  known: readonly KnownViolation[] = [],
-  night = new Date().toISOString(),
-): readonly string[] => known.flatMap(({ signature, until }) => (isOver(until, night) ? [] : signature));
-
-/**
- * Returns whether every violation of a run is on the list of known violations. Entries that have expired do not count.
- */
-export function isKnown({ signatures = [] }: TrendLine, { known, night }: NightPlan): boolean {
-  const accepted = acceptedSignatures(known, night);
-  return (
-    signatures.length > 0 &&
-    signatures.every((found) => accepted.some((signature) => covers({ signature }, found)))
-  );
-}
-
-/**
- * Returns whether the violation with this signature appeared in the latest nightly run, and is tolerated because the
- * configuration lists it as known.
- */
-export const isAccepted = (known: readonly KnownStatus[], signature: string): boolean =>
-  known.some(({ entry, state }) => state === 'shown' && covers(entry, signature));
+/** Returns the signatures of a run's violations, and of its reasons for having no verdict. */
+export const allSignaturesOf = ({ signatures = [], symptoms = [] }: TrendLine): readonly string[] => [
+  ...signatures,
+  ...symptoms.map(({ name }) => name).filter((name) => !isViolation(name)),
+];
 
 /** Returns the state of each known violation after the nightly run with the given plan. */
 export function knownStatus(
@@ -64,15 +42,19 @@ export function knownStatus(
 ): KnownStatus[] {
   const tonight = new Set(lines.flatMap((line) => (line.night === night ? [line.test] : [])));
   return known.map((entry): KnownStatus => {
-    const shown = lines.filter(({ signatures }) => signatures?.some((found) => covers(entry, found)));
+    const shown = lines.filter((line) => allSignaturesOf(line).some((found) => covers(entry, found)));
     if (shown.some((line) => line.night === night))
-      return { entry, state: isOver(entry.until, night) ? 'expired' : 'shown' };
+      return { entry, state: hasExpired(entry, night) ? 'expired' : 'shown' };
     // Do not report a required violation as missed on the basis of one shard, because the test that shows it may belong
     // to another shard.
     if (entry.required && shard === undefined) return { entry, state: 'missed' };
-    if (!shown.some(({ test, bug }) => bug === undefined && tonight.has(test)))
+    if (
+      !isViolation(entry.signature) ||
+      !shown.some(({ test, bug }) => bug === undefined && tonight.has(test))
+    )
       return { entry, state: 'not run' };
     const covered = states.filter(({ signature }) => covers(entry, signature));
+    if (covered.length === 0) return { entry, state: 'not run' };
     const open = covered.flatMap((state) => state.open.filter(({ last }) => tonight.has(last.test)));
     if (open.length > 0) return { entry, state: 'absent', absence: hardestOf(open) };
     return { entry, state: 'fixed', absence: hardestOf(covered.flatMap(({ fixed }) => fixed ?? [])) };

@@ -1,7 +1,7 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import { KnownViolation } from '../../plan/config-schema.ts';
+import { KnownEntry } from '../../plan/config-schema.ts';
 import { requireRegularFile } from '../../support/regular-files.ts';
 import { list, oneOf, parse, record, text, wholeFrom, type TypeOf } from '../../support/schema.ts';
 import type { TrendLine } from '../../report/trend/trend.ts';
@@ -26,7 +26,7 @@ export const NightPlan = record({
   owner: v.optional(text),
   /** The tests of all shards. */
   tests: list(PlannedTest),
-  known: list(KnownViolation),
+  known: list(KnownEntry),
   /** The shard whose tests this directory holds. It is absent if the directory holds all tests. */
   shard: v.optional(record({ number: wholeFrom(0), of: wholeFrom(0) })),
 });
@@ -70,7 +70,7 @@ export function joinNights(
   const plans = [first, ...others];
   const names = new Set(plans.map((plan) => plan.night));
   const tests = new Set(plans.flatMap(testsOf));
-  const known = new Map(plans.flatMap((plan) => plan.known.map((entry) => [entry.signature, entry])));
+  const known = new Map(plans.flatMap((plan) => plan.known.map((entry) => [JSON.stringify(entry), entry])));
   return {
     plan: {
       format,

@@ -10,7 +10,6 @@ import {
 import { join } from 'node:path';
 import { writeFailure } from '../../support/inspect-error.ts';
 import { isAlive, thisHarness } from '../../provision/docker/engine/owner.ts';
-import { isKnown } from './known-violations.ts';
 import { nightFile, readNightPlans, type NightPlan } from './night-plan.ts';
 import { campaignOf, type Campaign } from './campaign.ts';
 import { moveOldLines } from '../keep/old-lines.ts';
@@ -171,8 +170,7 @@ export class NightRecord {
   end(): void {
     const lines = this.read();
     const reported = lines.filter(({ night, unreported }) => unreported && night === this.plan.night);
-    if (reported.length > 0)
-      this.add(...reported.map((line) => ({ ...line, unreported: false, known: isKnown(line, this.plan) })));
+    if (reported.length > 0) this.add(...reported.map((line) => ({ ...line, unreported: false })));
   }
 }
 

@@ -2,8 +2,7 @@ import type { Config } from '../../config.ts';
 import { formatName, plural } from '../../report/format.ts';
 import { describeAbsence } from '../../report/trend/absence.ts';
 import type { SignatureState } from '../../report/trend/signature-states.ts';
-import { isAccepted } from '../campaign/known-violations.ts';
-import { campaignOf, ranLast, type Campaign, type Night } from '../campaign/campaign.ts';
+import { campaignOf, isAccepted, ranLast, type Campaign, type Night } from '../campaign/campaign.ts';
 import {
   factsOf,
   rangeOf,
@@ -12,7 +11,7 @@ import {
   SHRUNK,
   type Fact,
 } from '../../report/trend/regression.ts';
-import { covers } from '../../report/trend/signature.ts';
+import { covers } from '../../known-problem.ts';
 import { nightLabel, type TrendLine } from '../../report/trend/trend.ts';
 
 /**
@@ -75,8 +74,8 @@ const MOST_TESTS = 10;
 export function noticesOf(campaign: Campaign, addresses: Addresses): readonly Notice[] {
   const tonight = campaign.nights.at(-1) ?? '';
   const states = campaign.states.filter(
-    ({ kind, line, signature }) =>
-      kind === 'fixed' || (line.night === tonight && !isAccepted(campaign.known, signature)),
+    (state) =>
+      state.kind === 'fixed' || (state.line.night === tonight && !isAccepted(state, campaign.nights)),
   );
   const testsWith = (outcome: Night['outcome']): string[] =>
     ranLast(campaign).flatMap(({ test, nights }) => {

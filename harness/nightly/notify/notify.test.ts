@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import type { NightPlan } from '../campaign/night-plan.ts';
 import { nightInMarkdown } from '../reports/markdown.ts';
+import { hasExpired } from '../../known-problem.ts';
 import { campaignOf } from '../campaign/campaign.ts';
 import { latestOfEachRun, trendLine, type TrendLine } from '../../report/trend/trend.ts';
 import * as samples from '../../report/testing/runs.ts';
@@ -157,7 +158,14 @@ test('GitHub: a token that cannot set the label is an error, because each nightl
 test('a known violation is reported when its entry expires, and a test that no shard has run at once', () => {
   const kinds = (until: string, tests: NightPlan['tests'] = []) => {
     const known = [{ signature: 'kv', reason: 'by design', until }];
-    const campaign = campaignOf(linesOf('vv', { known: true }), {
+    const lines = linesOf('vv').map((line): TrendLine => {
+      const problem = { reason: 'by design', source: 'configuration' } as const;
+      return {
+        ...line,
+        symptoms: [{ name: STALE, ...(!hasExpired({ until }, line.night) && { known: problem }) }],
+      };
+    });
+    const campaign = campaignOf(lines, {
       format: 'labrys/night@1',
       night: nightOf(1),
       tests,

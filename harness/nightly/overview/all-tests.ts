@@ -1,13 +1,22 @@
 import { html, type Html } from '../../report/markup/html.ts';
-import type { Tone } from '../../report/headline.ts';
 import { colour } from '../../report/markup/palette.ts';
 import { scroll } from '../../report/sections/scroll.ts';
 import { element, picture, px } from '../../report/markup/svg.ts';
 import { formatCount, plural, formatDuration } from '../../report/format.ts';
+import { describeCounts } from '../../report/known-problems.ts';
 import { linkTo, reportOf, rowOf } from './link.ts';
 import { NIGHTS } from '../keep/old-lines.ts';
 import type { Campaign, Night, CampaignTest } from '../campaign/campaign.ts';
-import { changeLabel, detailOf, filterData, outcomeLabels, subjectOf } from '../reports/labels.ts';
+import {
+  changeLabel,
+  detailOf,
+  filterData,
+  isOfSwarm,
+  outcomeLabels,
+  subjectOf,
+  swarmCountsOf,
+  type OutcomeTone,
+} from '../reports/labels.ts';
 import { nightLabel } from '../../report/trend/trend.ts';
 
 /**
@@ -53,22 +62,33 @@ function row(test: CampaignTest, nights: readonly string[], folders: ReadonlySet
   const last = test.nights.at(-1) as Night;
   const { worst } = last;
   const { tone, label } = tonightLabel(test, nights);
-  const latencies = test.nights.slice(-NIGHTS).map((night) => night.worst.p99Ms);
+  const counts = swarmCountsOf(last.runs);
+  const details = [detailOf(worst), counts && !last.searched && describeCounts(counts)].filter(Boolean);
   return html`<tr ${filterData(worst, last.outcome)}>
     <td>
       ${linkTo(worst, folders, html`<b>${subjectOf(worst)}</b>`)}<br /><small class="quiet"
-        >${detailOf(worst)}</small
+        >${details.join(' · ')}</small
       >
     </td>
     <td><span class="pill ${tone}">${label}</span></td>
     <td>${squares(test, nights, folders)}</td>
-    <td class="num">${formatCount(worst.operations)}</td>
-    <td class="num">${formatCount(worst.operationsPerSecond)}</td>
+    <td class="num">${formatCount((counts ?? worst).operations)}</td>
+    ${speed(test)}
+  </tr>`;
+}
+
+/** Renders the rate and the latency. A swarm has neither, because each of its tests has its own workload and rate. */
+function speed({ nights }: CampaignTest): Html {
+  const { worst } = nights.at(-1) as Night;
+  if (isOfSwarm(worst))
+    return html`<td class="num"></td>
+      <td class="num"></td>`;
+  const latencies = nights.slice(-NIGHTS).map((night) => night.worst.p99Ms);
+  return html`<td class="num">${formatCount(worst.operationsPerSecond)}</td>
     <td class="num">
       ${latencies.length > 1 && sparkline(latencies, `p99 latency by night, last ${formatDuration(worst.p99Ms / 1000)}`)}
       ${formatDuration(worst.p99Ms / 1000)}
-    </td>
-  </tr>`;
+    </td>`;
 }
 
 /**
@@ -78,7 +98,7 @@ function row(test: CampaignTest, nights: readonly string[], folders: ReadonlySet
 function tonightLabel(
   test: CampaignTest,
   nights: readonly string[],
-): { readonly tone: Tone | ''; readonly label: string } {
+): { readonly tone: OutcomeTone | ''; readonly label: string } {
   const last = test.nights.at(-1) as Night;
   const ago = nights.length - 1 - nights.indexOf(last.night);
   if (ago > 0) return { tone: '', label: `last run ${plural(ago, 'night')} ago` };

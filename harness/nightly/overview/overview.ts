@@ -8,7 +8,14 @@ import { readNightPlans } from '../campaign/night-plan.ts';
 import { lastNightOf, type Campaign } from '../campaign/campaign.ts';
 import { runList } from './run-list.ts';
 import { headlineOf, nightSummary } from './summary.ts';
-import { nightLabel, readTrend, trendLine, type TrendLine } from '../../report/trend/trend.ts';
+import { standingOf } from '../../record/signature.ts';
+import {
+  isPartialResult,
+  nightLabel,
+  readTrend,
+  trendLine,
+  type TrendLine,
+} from '../../report/trend/trend.ts';
 import { writeFromTrend } from '../reports/write-from-trend.ts';
 import { readVerdict } from '../../report/run-files.ts';
 import { brand, themeChoice } from '../../report/sections/header.ts';
@@ -81,7 +88,11 @@ async function linesOf(
       const verdict = await readVerdict(join(results, folder)).catch((error: Error) =>
         onProblem(error.message),
       );
-      return verdict ? [{ folder, ...verdict }] : [];
+      if (!verdict) return [];
+      // A swarm is listed as one test. Its other tests are listed only if something unknown went wrong in them.
+      const { plan, result } = verdict;
+      const needsAttention = result.hasBadNews && standingOf(result) !== 'known';
+      return isPartialResult(plan, result) && !needsAttention ? [] : [{ folder, plan, result }];
     }),
   );
   return runs

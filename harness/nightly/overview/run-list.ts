@@ -4,6 +4,9 @@ import { scroll } from '../../report/sections/scroll.ts';
 import { detailOf, filterData, outcomeLabels, subjectOf } from '../reports/labels.ts';
 import { linkTo, reportOf, rowOf } from './link.ts';
 import { outcomeOf, type Campaign, type Night, type NightOutcome } from '../campaign/campaign.ts';
+import { isKnown } from '../campaign/known-violations.ts';
+import { knownProblemsIn } from '../../record/signature.ts';
+import { describeCounts, knownProblem } from '../../report/known-problems.ts';
 import { NIGHTS, RECENT_LINES } from '../keep/old-lines.ts';
 import { reproduceOf } from '../../report/trend/regression.ts';
 import { nightLabel, type TrendLine } from '../../report/trend/trend.ts';
@@ -33,13 +36,15 @@ export function runList(lines: readonly TrendLine[], campaign: Campaign, folders
   const nights = campaign.tests.flatMap((test) => test.nights);
   const latest = new Set(campaign.nights.slice(-NIGHTS));
   const linked = new Set(nights.filter(({ night }) => latest.has(night)).map(({ worst }) => worst.run));
-  // Prefer the run summaries in `campaign` to the ones in `lines`, because only the former indicate whether a violation
-  // is currently listed as known.
   const ofNights = new Map(
     nights.flatMap((night) => night.runs.map((line) => [line.run, listed(line, night)] as const)),
   );
   const day = ({ line }: Listed): string => line.night.slice(0, 10);
+  const swarmOf = ({ night, test, seed }: TrendLine): string => JSON.stringify([night, test, seed]);
+  const represented = new Set(lines.filter(({ swarm }) => swarm).map(swarmOf));
   const runs = lines
+    // A swarm has one row. Its other tests are listed only if they need attention.
+    .filter((line) => line.swarm || !isKnown(line) || !represented.has(swarmOf(line)))
     .filter(({ run }, i) => i >= lines.length - RECENT_LINES || folders.has(run) || linked.has(run))
     .map((line) => ofNights.get(line.run) ?? listed(line))
     .toReversed()
@@ -89,20 +94,22 @@ function listed(line: TrendLine, night?: Night): Listed {
 
 function row({ line, outcome }: Listed, folders: ReadonlySet<string>): Html {
   const { glyph, tone, label } = outcomeLabels[outcome];
-  const { run, signatures = [] } = line;
+  const { run, swarm, signatures = [] } = line;
   const hasReport = reportOf(line, folders) !== undefined;
   const cells = [
     html`<td><span class="${tone}">${glyph} ${label}</span></td>`,
     html`<td>${linkTo(line, folders, subjectOf(line))} <small>${detailOf(line)}</small></td>`,
     html`<td>
       ${[
-        formatName(line.sentence, 240),
+        swarm && outcome !== 'pass' && html`<b>${describeCounts(swarm)}.</b> `,
+        !(swarm && outcome === 'known') && formatName(line.sentence, 240),
+        knownProblemsIn(line.symptoms).map((problem) => html`<p class="known">${knownProblem(problem)}</p>`),
         signatures.map((signature) => html`<code data-signature="${signature}">${signature}</code>`),
         !hasReport &&
           html`<small>No report is available. To repeat the run:</small><code>${reproduceOf(line)}</code>`,
       ]}
     </td>`,
-    html`<td class="num">${formatCount(line.operations)}</td>`,
+    html`<td class="num">${formatCount((swarm ?? line).operations)}</td>`,
     html`<td class="num">${line.seed}</td>`,
     html`<td class="num" data-label="started">
       ${nightLabel(startOf(run) === undefined ? line.night : run)}

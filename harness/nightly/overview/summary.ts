@@ -10,7 +10,7 @@ import {
   type NightOutcome,
   type CampaignTest,
 } from '../campaign/campaign.ts';
-import { subjectOf } from '../reports/labels.ts';
+import { subjectOf, type OutcomeTone } from '../reports/labels.ts';
 
 /** Renders the headline of the latest nightly run, and the number of tests with each result. */
 export function nightSummary(campaign: Campaign): Html {
@@ -20,11 +20,11 @@ export function nightSummary(campaign: Campaign): Html {
   // Tests can also be missing altogether, for example if a shard was killed.
   const notRun = total('could-not-run') + campaign.missing.length;
   const seededBugs = total('found') + total('missed');
-  const figures: readonly (readonly [figure: string, label: string, tone: Tone | ''])[] = [
+  const figures: readonly (readonly [figure: string, label: string, tone: OutcomeTone | ''])[] = [
     [formatCount(total('violation')), 'violations', total('violation') > 0 ? 'bad' : ''],
     [formatCount(total('undecided')), 'undecided', total('undecided') > 0 ? 'warn' : ''],
     [formatCount(notRun), 'did not run', notRun > 0 ? 'warn' : ''],
-    ...(total('known') > 0 ? [[formatCount(total('known')), 'known', 'warn'] as const] : []),
+    ...(total('known') > 0 ? [[formatCount(total('known')), 'known', 'known'] as const] : []),
     [formatCount(total('pass')), 'passed', total('pass') > 0 ? 'good' : ''],
     ...(seededBugs === 0
       ? []
@@ -120,8 +120,6 @@ export function headlineOf(campaign: Campaign): Headline {
       tone: 'warn',
       detail: outOfTime('verdict')[0]?.sentence,
     };
-  const accepted = changed('known').length;
-  if (accepted > 0) return { text: `No new violation, ${plural(accepted, 'known violation')}`, tone: 'good' };
   const good = Object.entries({ fixed: 'fixed', 'not seen': 'not seen, but not yet fixed' })
     .filter(([kind]) => changed(kind).length > 0)
     .map(
@@ -129,6 +127,9 @@ export function headlineOf(campaign: Campaign): Headline {
         `${failure(`${plural(changed(kind).length, 'violation')} ${what}`, changed(kind)).text}. `,
     )
     .join('');
+  const accepted = lastNights(campaign).filter(({ outcome }) => outcome === 'known').length;
+  if (accepted > 0)
+    return { text: `${good}No new violation, ${plural(accepted, 'test')} with known problems`, tone: 'good' };
   return {
     text: `${good}${ran === 1 ? `The only test ${EXPECTED}` : `All ${formatCount(ran)} tests ${EXPECTED}`}`,
     countsTests: true,

@@ -1,31 +1,54 @@
 import { argumentsOf } from '../../support/shell-words.ts';
+import { isSwarm } from '../../plan/parse.ts';
+import type { SwarmCounts } from '../../record/plan.ts';
 import type { Tone } from '../../report/headline.ts';
 import { html, type Html } from '../../report/markup/html.ts';
 import type { NightOutcome, CampaignTest } from '../campaign/campaign.ts';
 import type { TrendLine } from '../../report/trend/trend.ts';
 import { formatName, systemName } from '../../report/format.ts';
 
+/** The CSS class of an outcome. A known problem has its own, because it needs no attention. */
+export type OutcomeTone = Tone | 'known';
+
 /** The symbol, color and name for each outcome. */
 export const outcomeLabels: Readonly<
-  Record<NightOutcome, { readonly glyph: string; readonly tone: Tone; readonly label: string }>
+  Record<NightOutcome, { readonly glyph: string; readonly tone: OutcomeTone; readonly label: string }>
 > = {
   violation: { glyph: '✗', tone: 'bad', label: 'violation' },
   missed: { glyph: '!', tone: 'bad', label: 'seeded bug missed' },
   'could-not-run': { glyph: '!', tone: 'warn', label: 'could not run' },
   undecided: { glyph: '?', tone: 'warn', label: 'undecided' },
-  known: { glyph: '~', tone: 'warn', label: 'known violation' },
+  known: { glyph: '~', tone: 'known', label: 'known problem' },
   pass: { glyph: '✓', tone: 'good', label: 'passed' },
   found: { glyph: '✓', tone: 'good', label: 'seeded bug found' },
 };
 
-/** Returns the system and workload of a test, as in `toykv · register`. */
-export function subjectOf({ system, workload }: TrendLine): string {
-  return `${systemName(system)} · ${systemName(workload)}`;
+/** Returns the system and workload of a test, as in `toykv · register`. For a swarm, it is `toykv · swarm`. */
+export const subjectOf = (line: TrendLine): string => `${systemName(line.system)} · ${workloadOf(line)}`;
+
+/** The tests of a swarm choose their own workloads, so no one of them describes the swarm. */
+const workloadOf = (line: TrendLine): string => (isOfSwarm(line) ? 'swarm' : systemName(line.workload));
+
+/** Returns whether a run is one of many tests that a swarm generated. */
+export const isOfSwarm = ({
+  test,
+  derivedSeed,
+  searched,
+}: Pick<TrendLine, 'test' | 'derivedSeed' | 'searched'>): boolean =>
+  (derivedSeed ?? searched) !== undefined && isSwarm(nemesisOf(test));
+
+/** Adds up the totals of the swarms that these runs represent. Returns undefined if none of them represents a swarm. */
+export function swarmCountsOf(runs: readonly TrendLine[]): SwarmCounts | undefined {
+  const swarms = runs.flatMap(({ swarm }) => swarm ?? []);
+  const sum = (field: keyof SwarmCounts): number =>
+    swarms.reduce((total, one) => total + (one[field] ?? 0), 0);
+  const [tests, undecided, operations] = [sum('tests'), sum('undecided'), sum('operations')];
+  return swarms[0] && { tests, undecided, operations, violations: sum('violations'), known: sum('known') };
 }
 
 /** Returns the data attributes that `filter.js` uses to select a table row. */
-export function filterData({ system, workload }: TrendLine, outcome: NightOutcome): Html {
-  return html`data-system="${systemName(system)}" data-workload="${systemName(workload)}"
+export function filterData(line: TrendLine, outcome: NightOutcome): Html {
+  return html`data-system="${systemName(line.system)}" data-workload="${workloadOf(line)}"
   data-verdict="${outcomeLabels[outcome].label}"`;
 }
 
@@ -46,17 +69,18 @@ const shownOptions: Readonly<Record<string, (value: string) => string>> = {
  * Summarizes the options of a test, as in `partition,kill, docker, 5 nodes, bug stale-read`. The summary does not
  * depend on the seed.
  */
-export function detailOf({ test }: Pick<TrendLine, 'test'>): string {
-  // Treat `--option=value` the same as `--option value`.
-  const words = argumentsOf(test).flatMap((word) => /^(--[\w-]+)=(.*)$/s.exec(word)?.slice(1) ?? [word]);
-  const given = words.flatMap((word, i): (readonly [string, string])[] => {
-    const value = words[i + 1];
-    return word.startsWith('--') && value !== undefined && !value.startsWith('--') ? [[word, value]] : [];
-  });
-  const nemesis = given.findLast(([option]) => option === '--nemesis')?.[1] ?? 'none';
+export function detailOf(line: Pick<TrendLine, 'test'> & Partial<TrendLine>): string {
+  const nemesis = nemesisOf(line.test);
+  // The subject of a swarm already says that it is one, but does not name its workload.
+  const first = isOfSwarm(line)
+    ? [
+        ...(nemesis === 'swarm' ? [] : [nemesis]),
+        ...(argumentsOf(line.test).includes('-w') ? [systemName(line.workload ?? '')] : []),
+      ]
+    : [nemesis === 'none' ? 'no faults' : nemesis];
   return [
-    nemesis === 'none' ? 'no faults' : nemesis,
-    ...given.flatMap(([option, value]) =>
+    ...first,
+    ...optionsOf(line.test).flatMap(([option, value]) =>
       ['--nemesis', '--config', '--seed'].includes(option) ? [] : [(shownOptions[option] ?? String)(value)],
     ),
   ]
@@ -64,10 +88,23 @@ export function detailOf({ test }: Pick<TrendLine, 'test'>): string {
     .join(', ');
 }
 
+/** Returns the long options of a command line that have a value. */
+function optionsOf(test: string): readonly (readonly [option: string, value: string])[] {
+  // Treat `--option=value` the same as `--option value`.
+  const words = argumentsOf(test).flatMap((word) => /^(--[\w-]+)=(.*)$/s.exec(word)?.slice(1) ?? [word]);
+  return words.flatMap((word, i): (readonly [string, string])[] => {
+    const value = words[i + 1];
+    return word.startsWith('--') && value !== undefined && !value.startsWith('--') ? [[word, value]] : [];
+  });
+}
+
+const nemesisOf = (test: string): string =>
+  optionsOf(test).findLast(([option]) => option === '--nemesis')?.[1] ?? 'none';
+
 /** Returns a short label for the change in a test's result. */
 export function changeLabel({
   change,
-}: CampaignTest): { readonly label: string; readonly tone: Tone } | undefined {
+}: CampaignTest): { readonly label: string; readonly tone: OutcomeTone } | undefined {
   if (change === undefined) return undefined;
   switch (change.kind) {
     case 'new':
@@ -81,6 +118,8 @@ export function changeLabel({
       return { label: 'could not run', tone: 'warn' };
     case 'fixed':
       return { label: 'fixed', tone: 'good' };
+    case 'known':
+      return { label: 'now known', tone: 'known' };
     default:
       return { label: change.kind, tone: 'warn' };
   }

@@ -1,10 +1,11 @@
-import type { KnownViolation } from '../../config.ts';
+import { covers, hasExpired } from '../../known-problem.ts';
 import type { Tone } from '../../report/headline.ts';
-import type { KnownStatus } from '../campaign/known-violations.ts';
-import type { Campaign, Night, CampaignTest } from '../campaign/campaign.ts';
+import { allSignaturesOf, type KnownStatus } from '../campaign/known-violations.ts';
+import { problemsOf, type Campaign, type Night, type CampaignTest } from '../campaign/campaign.ts';
 import { describeAbsence } from '../../report/trend/absence.ts';
+import { swarmCountsOf } from './labels.ts';
 import { sinceWhen } from '../../report/trend/since.ts';
-import { covers } from '../../report/trend/signature.ts';
+import { describeCounts, describeProblem } from '../../report/known-problems.ts';
 import { nightLabel, type Searched } from '../../report/trend/trend.ts';
 import { formatCount, formatDuration, plural } from '../../report/format.ts';
 
@@ -61,16 +62,23 @@ export function describeUnmet(night: Pick<Night, 'runs'>): readonly string[] {
 
 /** Describes in a few sentences what happened in a test's most recent nightly run. */
 export function sentenceOf({ change, nights, absence }: CampaignTest, { known }: Campaign): string {
-  const { worst, night, runs, searched } = nights.at(-1) as Night;
+  const { worst, night, outcome, runs, searched } = nights.at(-1) as Night;
   if (change?.kind === 'not run') return `Last run on ${nightLabel(night)}.`;
   if (change?.kind === 'not seen' && absence)
     return `An earlier violation did not reappear. ${describeAbsence(absence)}`;
   const { sentence } = worst;
   const entries = known.flatMap(({ entry }) =>
-    worst.signatures?.some((signature) => covers(entry, signature)) ? [entry] : [],
+    hasExpired(entry, night) && allSignaturesOf(worst).some((signature) => covers(entry, signature))
+      ? [entry]
+      : [],
   );
-  if (change?.kind === 'known' && entries.length > 0)
-    return [...new Set(entries.map(reasonOf)), sentence].join(' ');
+  const counts = swarmCountsOf(runs);
+  const ofSwarm =
+    counts && outcome !== 'pass' && !searched ? [`The swarm had ${describeCounts(counts)}.`] : [];
+  if (outcome === 'known' && !absence)
+    return [...problemsOf(nights.slice(-1)).map(describeProblem), ...(counts ? ofSwarm : [sentence])].join(
+      ' ',
+    );
   const violations = runs.filter(({ verdict }) => verdict === 'violation').length;
   const since = sinceWhen(nights.map((each) => each.worst));
   return [
@@ -83,16 +91,15 @@ export function sentenceOf({ change, nights, absence }: CampaignTest, { known }:
         ]),
     ...(searched
       ? [describeSearch(searched)]
-      : violations > 0 && runs.length > 1
-        ? [`${violations} of ${runs.length} seeds showed a violation.`]
-        : []),
+      : counts
+        ? ofSwarm
+        : violations > 0 && runs.length > 1
+          ? [`${violations} of ${runs.length} seeds showed a violation.`]
+          : []),
     ...describeUnmet({ runs }),
     ...entries.map(({ until }) => `It was listed as known until ${until}.`),
   ].join(' ');
 }
-
-const reasonOf = ({ reason, issue, until }: KnownViolation): string =>
-  `Known until ${until}: ${reason}${issue === undefined ? '' : ` (${issue})`}.`;
 
 /**
  * Returns a note about an entry in the list of known violations, if the entry needs attention. For example, the

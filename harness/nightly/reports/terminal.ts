@@ -9,7 +9,9 @@ import { EXPECTED, headlineOf } from '../overview/summary.ts';
 import { displayPath, shellPath } from '../../support/source-location.ts';
 import { command, localCommand } from '../../support/hints.ts';
 import type { NightResult } from '../end-night.ts';
-import type { TrendLine } from '../../report/trend/trend.ts';
+import { knownAs, type TrendLine } from '../../report/trend/trend.ts';
+import { knownProblemsIn, standingOf } from '../../record/signature.ts';
+import { describeProblem } from '../../report/known-problems.ts';
 import { withSeed } from '../../support/shell-words.ts';
 
 /**
@@ -28,6 +30,7 @@ export function nightInTerminal({ campaign, results }: NightResult): string {
     ...tonight.flatMap(unmet),
     ...tonight.flatMap(absentViolation),
     ...tonight.filter(({ change }) => isFresh(change)).flatMap((test) => reproduction(test, results)),
+    ...tonight.flatMap(withoutVerdict),
     ...(countsTests
       ? []
       : [
@@ -75,15 +78,32 @@ const isExpected = ({ change }: CampaignTest): boolean =>
 /**
  * Formats a run that has just ended as a single line, followed by its summary sentence if the result was unexpected.
  */
-export function runInTerminal({ verdict, known, bug, test, seed, sentence, replays }: TrendLine): string {
-  const isGood = bug === undefined ? verdict === 'pass' || known : verdict === 'violation';
-  const name = `${known ? 'known violation' : verdict}  ${shortName(withSeed(test, seed))}`;
+export function runInTerminal(line: TrendLine): string {
+  const { bug, test, seed, sentence, replays } = line;
+  const standing = standingOf(line);
+  if (standing === 'known' && bug === undefined)
+    return [
+      `~ known  ${shortName(withSeed(test, seed))}`,
+      ...knownProblemsIn(line.symptoms).map(describeProblem),
+    ]
+      .map(escapeControls)
+      .join('\n    ');
+  const isGood = standing === (bug === undefined ? 'pass' : 'violation');
+  const name = `${standing}  ${shortName(withSeed(test, seed))}`;
   const again =
     replays === undefined ? '' : `  ${replays.violations} of ${replays.of} repetitions showed it.`;
   return (
     escapeControls(`${isGood ? '✓' : '✗'} ${name}`) +
     (isGood ? '' : `\n    ${escapeControls(sentence)}${again}`)
   );
+}
+
+/** Returns the signatures with which a test that has no verdict can be listed as known. */
+function withoutVerdict({ test, nights }: CampaignTest): string[] {
+  const { outcome, worst } = nights.at(-1) as Night;
+  const unknown = worst.symptoms?.filter(({ known }) => !known) ?? [];
+  if ((outcome !== 'undecided' && outcome !== 'could-not-run') || unknown.length === 0) return [];
+  return [`  no verdict ${shortName(test)}`, ...unknown.map(({ name }) => `  signature  ${name}`)];
 }
 
 /** Describes how many seeds of a test were simulated, and what they covered. */
@@ -134,6 +154,8 @@ export function reproduction({ nights }: CampaignTest, results: string): string[
     `  shrink     ${command('shrink')} ${shellPath(join(results, run))}`,
     ...(shrunk ? [`  small run  ${displayPath(join(results, run, SHRUNK, 'index.html'))}`] : []),
     ...factsOf(worst, regression).map(([label, text]) => `  ${label.padEnd(11)}${text}`),
-    ...signatures.map((signature) => `  signature  ${signature}`),
+    ...signatures
+      .filter((signature) => !knownAs(worst, signature))
+      .map((signature) => `  signature  ${signature}`),
   ];
 }

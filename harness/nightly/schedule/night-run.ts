@@ -8,10 +8,9 @@ import { seeded } from '../../random.ts';
 import { plural, systemName } from '../../report/format.ts';
 import { describeSearch, shortName } from '../reports/sentences.ts';
 import { EarlierViolations } from './earlier-violations.ts';
-import { acceptedSignatures, isKnown } from '../campaign/known-violations.ts';
 import type { Campaign } from '../campaign/campaign.ts';
 import { regressionOf } from '../../report/trend/regression.ts';
-import { signaturesOf } from '../../report/trend/signature.ts';
+import { signaturesOf, standingOf } from '../../record/signature.ts';
 import { trendLine, type Replays, type TrendLine } from '../../report/trend/trend.ts';
 import { renderRun } from '../../report/report.ts';
 import { readVerdict } from '../../report/run-files.ts';
@@ -332,7 +331,7 @@ export class NightRun {
     for await (const tried of triedTests(test, seed, { threads: this.#threads, searchWorker })) {
       const isKilled = tried.result === undefined && budget.overdue.aborted;
       if (!isKilled) tests.push(tried);
-      if (!isKilled && isFailure(tried)) break;
+      if (!isKilled && isFailure(tried) && !tried.isKnown) break;
       isCutShort = isKilled || this.#stop.aborted || performance.now() + tried.tookMs > until;
       if (isCutShort) break;
     }
@@ -471,11 +470,9 @@ export class NightRun {
 
   /** Runs a test and records its result. Any failure affects only this test. */
   async #record(job: Job): Promise<TrendLine | undefined> {
-    const { record } = this.#request;
     const line = await this.#lineOf(job).catch((error: Error) => this.#withoutRun(job, error.message));
     if (line === undefined) return undefined;
-    if (line.verdict === 'violation' && this.#request.stopOnViolation && !isKnown(line, record.plan))
-      this.#isStopped = true;
+    if (standingOf(line) === 'violation' && this.#request.stopOnViolation) this.#isStopped = true;
     this.#earlier.add(line);
     if (line.verdict === 'pass' && job.kind !== 'repetition') this.#keepOnly(line);
     // Write the reports now, so that they show a violation without waiting for the runs that try to reproduce it.
@@ -491,8 +488,7 @@ export class NightRun {
     const { record, print } = this.#request;
     const { test } = job.test;
     let line = recorded;
-    const isExpected = isKnown(line, record.plan) || line.bug !== undefined;
-    if (line.verdict === 'violation' && !isExpected && !this.#stop.aborted) {
+    if (standingOf(line) === 'violation' && line.bug === undefined && !this.#stop.aborted) {
       const replays =
         job.kind === 'repetition' || isExact(job.test)
           ? undefined
@@ -509,7 +505,7 @@ export class NightRun {
     this.#ended.add(test);
     this.#last.set(test, line);
     const progress = isFirst ? `  (${this.#ended.size} of ${this.#tests.length})` : '';
-    print(`${runInTerminal({ ...line, known: isKnown(line, record.plan) })}${progress}`);
+    print(`${runInTerminal(line)}${progress}`);
     return line;
   }
 
@@ -567,7 +563,7 @@ export class NightRun {
         processors: isSimulated(test) ? 1 : Math.min(scheduler.processors, sizeOf(test)),
         // A test runs to its end while it has a violation that is not fixed. If it stopped at the first violation, a
         // later one would appear to be fixed.
-        known: [...acceptedSignatures(plan.known, plan.night), ...this.#earlier.signaturesOf(test.test)],
+        reported: this.#earlier.signaturesOf(test.test),
         keepsGoing: !stopOnViolation,
         onViolation: () => void this.#reports.write(),
       });
@@ -778,4 +774,5 @@ const dependsOnEarlierTests = (seed: number): string =>
   `Seed ${seed} failed when it ran after other seeds in the same process, but did not fail in ` +
   'the same way on its own. Nodes must not keep state in module-level variables.';
 
-const couldNotRun = ({ verdict = 'could-not-run' }: Ended): boolean => verdict === 'could-not-run';
+const couldNotRun = (ended: Ended): boolean =>
+  ended.verdict === undefined || standingOf(ended) === 'could-not-run';

@@ -4,8 +4,11 @@ import { isPath } from '../../plan/plugins.ts';
 import { isSwarm } from '../../plan/parse.ts';
 import { installVersions } from '../../plan/install-version.ts';
 import { prepare } from '../../plan/prepare.ts';
+import type { TestOptions } from '../../plan/test-options.ts';
 import { argumentsOf, quoted } from '../../support/shell-words.ts';
 import { asOneLine } from './run-guarded.ts';
+
+type ConfigOptions = Pick<TestOptions, 'config' | 'known'>;
 
 /** A test in a nightly run, with its command line parsed and validated. */
 export interface NightTest extends Test {
@@ -21,7 +24,7 @@ export interface NightTest extends Test {
  */
 export async function readTests(
   lines: readonly string[],
-  { deadline, config }: { readonly deadline?: string; readonly config?: string },
+  { deadline, config, known }: ConfigOptions & { readonly deadline?: string },
 ): Promise<readonly NightTest[]> {
   const tests = new Map<string, NightTest>();
   for (const line of lines) {
@@ -29,14 +32,14 @@ export async function readTests(
     // Put the default first, because the last value of an option wins.
     const words = [system, ...(deadline === undefined ? [] : ['--deadline', deadline]), ...options];
     const test = ['npx', 'labrys', 'test', ...words].map(quoted).join(' ');
-    if (!tests.has(test)) tests.set(test, { test, ...(await readTest(words, config)) });
+    if (!tests.has(test)) tests.set(test, { test, ...(await readTest(words, { config, known })) });
   }
   return [...tests.values()];
 }
 
 async function readTest(
   words: readonly string[],
-  config: string | undefined,
+  configured: ConfigOptions,
 ): Promise<Omit<NightTest, 'test'>> {
   let read: Test = { system: words[0] ?? '', options: {} };
   try {
@@ -44,7 +47,7 @@ async function readTest(
     const { workload = '', nemesis = '' } = options;
     // Enable the outage check, which kills each node once after the faults, because a nightly run has time for it. A
     // swarm decides this separately for each of its tests.
-    read = { system, options: { config, outages: isSwarm(nemesis) ? undefined : true, ...options } };
+    read = { system, options: { ...configured, outages: isSwarm(nemesis) ? undefined : true, ...options } };
     // A user's file may terminate the process that loads it, so such files are loaded only by the test's own process.
     if (![system, workload, ...nemesis.split(',')].some(isPath)) {
       await installVersions({ system, options: read.options });

@@ -17,7 +17,7 @@ import { isPartialResult } from '../../report/trend/trend.ts';
 import type { Interrupts } from '../../support/interrupt.ts';
 import { removeMessagesIfFull } from '../../record/full-disk.ts';
 
-export interface TestRequest extends Test, Pick<RealSwarmOptions, 'processors' | 'known' | 'keepsGoing'> {
+export interface TestRequest extends Test, Pick<RealSwarmOptions, 'processors' | 'reported' | 'keepsGoing'> {
   readonly results: string;
   /** The nightly run that this run is part of. */
   readonly night?: Plan['night'];

@@ -1,7 +1,7 @@
 import { jointVerdict, recordedOf } from '../../plan/swarm/outcome.ts';
 import type { RunVerdict } from '../../record/result.ts';
 import { SeedSet } from '../../report/trend/seed-set.ts';
-import { signaturesOf } from '../../report/trend/signature.ts';
+import { signaturesOf } from '../../record/signature.ts';
 import type { Searched } from '../../report/trend/trend.ts';
 import { searchSwarm, type SearchOptions } from '../../run/search.ts';
 import type { Trial as TrialRun } from '../../run/try-one.ts';
@@ -14,7 +14,7 @@ import type { NightTest } from './read-tests.ts';
 export interface SeedTrial
   extends
     Pick<TrialRun, 'options' | 'verdict' | 'elections' | 'faults' | 'states'>,
-    Partial<Pick<TrialRun, 'plan' | 'result' | 'hasBadNews' | 'hasReused'>> {
+    Partial<Pick<TrialRun, 'plan' | 'result' | 'hasBadNews' | 'isKnown' | 'hasReused'>> {
   readonly signatures: readonly string[];
   /** How long the test took in real time, in milliseconds. */
   readonly tookMs: number;
@@ -55,6 +55,15 @@ export interface SeedTest {
   readonly tried: SeedTrial;
 }
 
+/** Returns the kinds of failure that a test shows. A known symptom is a different kind from the same one that is not known. */
+function kindsOfFailure({ verdict, isKnown, signatures, result }: SeedTrial): readonly string[] {
+  if (verdict === 'could-not-run' && !isKnown) return [verdict];
+  const { symptoms = [] } = result ?? {};
+  if (!symptoms.some(({ known }) => known)) return signatures;
+  if (verdict !== 'violation' && !isKnown) return [];
+  return symptoms.map(({ name, known }) => `${name}: ${known?.reason ?? 'not known'}`);
+}
+
 /** Accumulates the results of simulating one test in memory with many different seeds. */
 export class Search {
   readonly #verdicts = { pass: 0, violation: 0, undecided: 0, 'could-not-run': 0 };
@@ -65,22 +74,24 @@ export class Search {
   readonly #states = new Set<string>();
   /**
    * The first test that shows each kind of failure is rerun and recorded. This maps each kind to a promise that
-   * resolves to true if the rerun reproduced the failure. The key is a violation's signature, or `could-not-run`.
+   * resolves to true if the rerun reproduced the failure.
    */
   readonly #recorded = new Map<string, Promise<boolean>>();
   #withBadNews: SeedTest | undefined;
+  /** The number of undecided tests that showed only known problems. */
+  #acknowledged = 0;
   #longestMs = 0;
   #lastMs = 0;
   #seconds = 0;
   #elections = 0;
 
   /**
-   * Calls `record` to rerun and record a test, but only if the test shows a new kind of failure. Each violation
-   * signature is one kind, and `could-not-run` is another. If the failure turns out to be an artifact of reusing
+   * Calls `record` to rerun and record a test, but only if the test shows a new kind of failure. See
+   * {@link kindsOfFailure}. If the failure turns out to be an artifact of reusing
    * threads from earlier tests, `record` resolves to false, and so does this method.
    */
-  async recordIfNew({ verdict, signatures }: SeedTrial, record: () => Promise<boolean>): Promise<boolean> {
-    const kinds = verdict === 'could-not-run' ? [verdict] : signatures;
+  async recordIfNew(tried: SeedTrial, record: () => Promise<boolean>): Promise<boolean> {
+    const kinds = kindsOfFailure(tried);
     for (;;) {
       const earlier = kinds.flatMap((kind) => this.#recorded.get(kind) ?? []);
       if (earlier.length < kinds.length) break;
@@ -97,16 +108,17 @@ export class Search {
   /** Adds the results of the tests that were simulated with one seed to the statistics. */
   add(seed: number, tests: readonly SeedTrial[]): void {
     this.#seeds.add({ first: seed, count: 1 });
-    const hasFailed = tests.some(({ verdict }) => verdict === 'violation' || verdict === 'could-not-run');
+    const hasFailed = kindsOfFailure(recordedOf(tests)).length > 0;
     for (const tried of tests) {
       const { verdict, result, elections, faults, states, signatures, tookMs } = tried;
       // Remember this test, because it may later be rerun and recorded to represent all seeds without a violation. A
       // seed that failed is not eligible, because it gets its own recorded run.
-      if (!hasFailed) this.#lastTests.set(verdict, { seed, tried });
+      if (!hasFailed && !tried.isKnown) this.#lastTests.set(verdict, { seed, tried });
       this.#longestMs = Math.max(this.#longestMs, tookMs);
       this.#lastMs = tookMs;
       for (const found of signatures) this.#signatures.set(found, (this.#signatures.get(found) ?? 0) + 1);
       this.#verdicts[verdict]++;
+      if (verdict === 'undecided' && tried.isKnown) this.#acknowledged++;
       this.#seconds += result?.metrics.seconds ?? 0;
       this.#elections += elections;
       for (const name of faults) this.#faults.set(name, (this.#faults.get(name) ?? 0) + 1);
@@ -122,7 +134,7 @@ export class Search {
    * undecided for an overall pass.
    */
   get representative(): SeedTest | undefined {
-    const { pass, undecided } = this.#verdicts;
+    const [pass, undecided] = [this.#verdicts.pass, this.#verdicts.undecided - this.#acknowledged];
     const [passed, open] = [this.#lastTests.get('pass'), this.#lastTests.get('undecided')];
     return (
       this.#withBadNews ?? (jointVerdict(pass, undecided) === 'pass' ? (passed ?? open) : (open ?? passed))

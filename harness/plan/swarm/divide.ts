@@ -2,6 +2,8 @@
  * Divides a swarm into tests. Each test gets a seed, a duration and a position, and does not depend on the others. The
  * system does not have to be loaded for this.
  */
+import type { Plan } from '../../record/plan.ts';
+import { reproduceCommand, type Test } from '../command-line.ts';
 import { isSwarm } from '../parse.ts';
 import { seedOf, TIME_MS, type TestOptions } from '../test-options.ts';
 import { kit } from './kinds.ts';
@@ -80,3 +82,9 @@ export function testOfSwarm(swarm: TestOptions, seed: number | undefined): TestO
   const divide = swarm.runtime === 'sim' ? divideSwarm : divideRealSwarm;
   return divide(swarm).find((one) => one.seed === seed);
 }
+
+/** Returns the field {@link Plan.partOf} for the tests of a swarm. */
+export const partOf = ({ system, options }: Test): Plan['partOf'] => ({
+  test: reproduceCommand({ system, options: { ...options, seed: undefined } }),
+  seed: seedOf(options),
+});

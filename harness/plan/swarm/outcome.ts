@@ -16,23 +16,31 @@ export interface SwarmOutcome {
   readonly verdict: RunVerdict;
   /**
    * True if something went wrong that has no explanation, such as a crash or data that could not be read. It is false
-   * for a test that merely tested too little, or that the environment kept from starting.
+   * for a test that merely tested too little, that the environment kept from starting, or that showed only known problems.
    */
   readonly hasBadNews?: boolean;
+  /** True if known problems account for the verdict. A test with a known violation may have bad news as well. */
+  readonly isKnown?: boolean;
 }
 
+/** Returns whether a test found a violation that is not known. */
+export const hasNewViolation = ({ verdict, isKnown }: SwarmOutcome): boolean =>
+  verdict === 'violation' && !isKnown;
+
 /**
- * Chooses which test is recorded as the result of a swarm. In order of preference, this is a test with a violation, a
- * test that could not run because of bad news, any other test with bad news, or the last test whose verdict equals the
- * swarm's overall verdict ({@link jointVerdict}). Tests that could not start count as undecided.
+ * Chooses which test is recorded as the result of a swarm. In order of preference, this is a test with a violation that
+ * is not known, a test that could not run because of bad news, or any other test with bad news. If there is none and too
+ * many tests had no verdict ({@link jointVerdict}), it is the last of those. Otherwise it is the first test with a known
+ * violation, the first with another known problem, or the last that passed.
  */
 export function recordedOf<Test extends SwarmOutcome>(tests: readonly Test[]): Test {
-  const last = (wanted: RunVerdict): Test | undefined => tests.findLast(({ verdict }) => verdict === wanted);
-  const passed = tests.filter(({ verdict }) => verdict === 'pass').length;
+  const [known, others] = [tests.filter(({ isKnown }) => isKnown), tests.filter(({ isKnown }) => !isKnown)];
+  const last = (wanted: RunVerdict): Test | undefined => others.findLast(({ verdict }) => verdict === wanted);
+  const undecided = others.filter(({ verdict }) => verdict !== 'pass').length;
   return (last('violation') ??
-    tests.findLast(({ verdict, hasBadNews = true }) => verdict === 'could-not-run' && hasBadNews) ??
+    others.findLast(({ verdict, hasBadNews = true }) => verdict === 'could-not-run' && hasBadNews) ??
     tests.find(({ hasBadNews }) => hasBadNews) ??
-    (jointVerdict(passed, tests.length - passed) === 'pass'
-      ? last('pass')
+    (jointVerdict(tests.length - undecided, undecided) === 'pass'
+      ? (known.find(({ verdict }) => verdict === 'violation') ?? known[0] ?? last('pass'))
       : (last('could-not-run') ?? last('undecided')))) as Test;
 }

@@ -10,6 +10,8 @@ import { formatCount, plural, formatDuration, formatName, formatValue, nameOfSys
 import { localCommand } from '../../support/hints.ts';
 import { isErrorLine } from '../../support/inspect-error.ts';
 import { printableLine } from '../../support/last-output.ts';
+import { knownProblemsIn } from '../../record/signature.ts';
+import { describeCounts, extentOfKnown, knownProblem, unknownExamples } from '../known-problems.ts';
 import { checkChip } from './check-chip.ts';
 import { replayCommand } from '../replay-command.ts';
 import { causeOf, retestCommand, shrinkCommand } from '../shrink-command.ts';
@@ -31,7 +33,7 @@ export function verdict(run: RunFiles, proof: Proof | undefined): Html {
       </p>
       ${result.unconfirmed !== undefined && html`<p class="warn">${escapeControls(result.unconfirmed)}</p>`}
       ${result.unrepeatable !== undefined && html`<p class="warn">${escapeControls(result.unrepeatable)}</p>`}
-      ${sentences(result)} ${lastOutput(result)} ${reports(result)}
+      ${sentences(result)} ${known(result)} ${lastOutput(result)} ${reports(result)}
       <ul class="facts">
         ${facts(run, proof).map((fact) => html`<li>${fact}</li>`)}
       </ul>
@@ -55,6 +57,21 @@ function sentences(result: Result): Html {
     ? html`<h1${long(result) && html` class="long"`}>${sentence}</h1>`
     : html`<h1>${capitalise(result.extent)}</h1>
         <p class="example">${sentence}</p>`;
+}
+
+/** Renders the known problems that the run shows. */
+function known(result: Result): Html | false {
+  const problems = knownProblemsIn(result.symptoms);
+  return (
+    problems.length > 0 &&
+    html`<div class="reports known">
+      <h2>${extentOfKnown(result)}</h2>
+      <ul>
+        ${problems.map((problem) => html`<li>${knownProblem(problem)}</li>`)}
+        ${unknownExamples(result).map((text) => html`<li><b>${text}</b></li>`)}
+      </ul>
+    </div>`
+  );
 }
 
 /**
@@ -111,10 +128,13 @@ function long(result: Result): boolean {
   return statementOf(result).text.length > 150;
 }
 
-function facts({ result, since }: RunFiles, proof: Proof | undefined): Html[] {
+function facts({ plan, result, since }: RunFiles, proof: Proof | undefined): Html[] {
   const { metrics } = result;
   const items = [
     ...(since === undefined ? [] : [html`<b>${since}</b>`]),
+    ...(plan.swarm && result.verdict !== 'pass'
+      ? [html`This test represents a swarm of ${describeCounts(plan.swarm)}.`]
+      : []),
     ...furtherFacts(result, proof).map((text) => html`${text}`),
   ];
   if (proof !== undefined)

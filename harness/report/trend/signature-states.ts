@@ -1,5 +1,5 @@
 import { EARLIER_NIGHTS, isFixed, Tally, type Absence } from './absence.ts';
-import type { TrendLine } from './trend.ts';
+import { knownAs, type TrendLine } from './trend.ts';
 
 /**
  * The latest status of one kind of violation, which is identified across runs by its signature. All reports and
@@ -42,8 +42,8 @@ export interface SignatureState {
 }
 
 /**
- * Returns the status of every kind of violation that a nightly run has shown, except for seeded bugs. Each kind is
- * identified by its signature. Takes O(signatures × runs) time.
+ * Returns the status of every kind of violation that a nightly run has shown, except for seeded bugs and the problems
+ * that a system itself declares as known, which the user is not expected to fix. Each kind is identified by its signature. Takes O(signatures × runs) time.
  *
  * A single night without the violation does not prove a fix, because that night's seeds may simply miss it. It is not
  * enough for the original seed to pass either, because any edit can change what a seed produces. A violation counts as
@@ -93,9 +93,12 @@ function follow(signature: string, nights: readonly NightRuns[]): SignatureState
     }
     // If one of the runs with this violation was shrunk, use that run. It is not always the first, because the first
     // may be left over from a nightly run that was killed before shrinking began.
-    const line = showing.find(({ shrunk }) => shrunk !== undefined) ?? showing[0];
+    const line =
+      showing.find(({ shrunk }) => shrunk !== undefined) ??
+      showing.find((one) => !knownAs(one, signature)) ??
+      showing[0];
     if (line !== undefined) {
-      const isNew = state === undefined || (state.last.known === true && line.known !== true);
+      const isNew = state === undefined || (knownAs(state.last, signature) && !knownAs(line, signature));
       const kind = state?.kind === 'fixed' ? 'returned' : isNew ? 'new' : 'again';
       const first = state === undefined || kind === 'returned' ? line : state.first;
       state = { kind, first, nights: kind === 'again' ? (state?.nights ?? 0) + 1 : 1, line, last: line };
@@ -108,5 +111,6 @@ function follow(signature: string, nights: readonly NightRuns[]): SignatureState
       open.clear();
     }
   }
-  return state && { signature, ...state, open: [...open.values()].map(({ absence }) => absence), runs: used };
+  if (state === undefined || knownAs(state.last, signature)?.source === 'system') return undefined;
+  return { signature, ...state, open: [...open.values()].map(({ absence }) => absence), runs: used };
 }

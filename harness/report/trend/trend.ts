@@ -12,9 +12,9 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
-import type { Plan } from '../../record/plan.ts';
+import { SwarmCounts, type Plan } from '../../record/plan.ts';
 import { requireRegularFile } from '../../support/regular-files.ts';
-import { RunVerdict, type Result } from '../../record/result.ts';
+import { RunVerdict, Symptom, type Result } from '../../record/result.ts';
 import {
   command,
   flag,
@@ -27,7 +27,7 @@ import {
   type TypeOf,
 } from '../../support/schema.ts';
 import { faultNamesOf, nameOfSystem } from '../format.ts';
-import { signaturesOf } from './signature.ts';
+import { prefixOf, signaturesOf } from '../../record/signature.ts';
 import { statementOf } from '../../record/statement.ts';
 import { withSeed } from '../../support/shell-words.ts';
 import { uniqueSuffix } from '../../support/unique-suffix.ts';
@@ -110,8 +110,10 @@ export const TrendLine = record({
   signatures: v.optional(list(string)),
   /** The user's `sometimes` assertions, each of which must hold at least once, and whether each did so in this run. */
   sometimes: v.optional(list(record({ name: string, isMet: v.boolean() }))),
-  /** Set if all of the run's violations were listed as known when the nightly run ended. */
-  known: v.optional(flag),
+  /** What went wrong, as in `result.json`, except that each name is a complete signature. */
+  symptoms: v.optional(list(Symptom)),
+  /** If the run represents a swarm, the totals of all its tests. */
+  swarm: v.optional(SwarmCounts),
   /** How many replays with the same seed reproduced a violation. */
   replays: v.optional(Replays),
   /** The command that reproduces a violation, including all the settings that the nightly run and the seed chose. */
@@ -168,22 +170,28 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
   const sometimes = (result.properties ?? [])
     .filter(({ kind }) => kind === 'sometimes')
     .map(({ name, evaluations }) => ({ name, isMet: evaluations > 0 }));
+  const seed = plan.night?.seed ?? plan.partOf?.seed ?? plan.seed;
   return {
     format: 'labrys/trend@1',
     run: plan.run,
     night: plan.night?.name ?? /^\d{4}-\d\d-\d\d/.exec(plan.run)?.[0] ?? '',
     ...(plan.night && plan.bug === undefined && result.verdict === 'violation' && { unreported: true }),
-    test: plan.night?.test ?? withSeed(plan.reproduce, undefined),
+    test: plan.night?.test ?? plan.partOf?.test ?? withSeed(plan.reproduce, undefined),
     system: nameOfSystem(plan),
     workload: plan.workload.name,
     faults: faultNamesOf(plan).toSorted(),
     bug: plan.bug,
-    seed: plan.night?.seed ?? plan.seed,
-    ...((plan.night?.isPart || (plan.night?.seed ?? plan.seed) !== plan.seed) && { derivedSeed: plan.seed }),
+    seed,
+    ...((plan.partOf || seed !== plan.seed) && { derivedSeed: plan.seed }),
     verdict: result.verdict,
     // Omit the caveat that follows a pass, so that lists of runs do not repeat it on every line.
     sentence: result.verdict === 'pass' ? statementOf(result).text : result.sentence,
     signatures: signaturesOf(plan, result),
+    symptoms: (result.symptoms ?? []).map(({ name, known }) => ({
+      name: `${prefixOf(plan)}/${name}`,
+      known,
+    })),
+    swarm: plan.swarm && v.parse(SwarmCounts, plan.swarm),
     ...(sometimes.length > 0 && { sometimes }),
     ...(result.verdict === 'violation' && { reproduce: plan.reproduce }),
     ...(plan.runtime === 'sim' && { simulatedTests: plan.night?.tests ?? 1 }),
@@ -201,12 +209,18 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
 }
 
 /**
- * Returns true if a run found no violation and is only one of the tests in a nightly swarm on real nodes. Such a run
+ * Returns true if a run found no violation and is only one of the tests in a swarm on real nodes. Such a run
  * does not determine the swarm's verdict, so it is added to `trend.jsonl` only if it is chosen to represent the whole
  * swarm.
  */
 export const isPartialResult = (plan: Plan, result: Result): boolean =>
-  plan.night?.isPart === true && result.verdict !== 'violation';
+  plan.partOf !== undefined && plan.swarm === undefined && result.verdict !== 'violation';
+
+/** Returns the known problem that a run's violation with this signature matches in all of its occurrences, if any. */
+export function knownAs({ symptoms = [] }: TrendLine, signature: string): Symptom['known'] {
+  const all = symptoms.filter(({ name }) => name === signature);
+  return all.every(({ known }) => known) ? all[0]?.known : undefined;
+}
 
 export const TREND = 'trend.jsonl';
 /** The archive for old lines that were moved out of `trend.jsonl`. Labrys never reads it. */

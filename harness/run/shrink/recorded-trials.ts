@@ -1,7 +1,7 @@
 /** Runs the many similar tests that `labrys shrink` and `labrys retest` need, and keeps only the runs that failed. */
 import { cpSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { reproduceCommand, type Test } from '../../plan/command-line.ts';
+import type { Test } from '../../plan/command-line.ts';
 import { installVersions, runInstaller } from '../../plan/install-version.ts';
 import type { TestOptions } from '../../plan/test-options.ts';
 import { registerRun } from '../../provision/run-registry.ts';
@@ -103,8 +103,7 @@ export class RecordedTrials implements AsyncDisposable {
         system,
         options,
         initialCopies: this.#folder,
-        command: reproduceCommand(test),
-        known: [],
+        reported: [],
       };
       const waiting = waitingFor(`run ${++this.#started}`);
       this.#resources.use(waiting);

@@ -1,0 +1,187 @@
+/** Lists everything that went wrong in a run, and recognizes the known problems among it. */
+import type { Anomaly, History, Verdict } from 'knossos-js';
+import { AFTERMATH_NS } from 'knossos-js/authoring';
+import { covers, NO_VERDICT } from '../known-problem.ts';
+import { annotationsNamed, phaseAnnotation, type Annotation } from '../record/annotations.ts';
+import { leaves } from '../record/leaves.ts';
+import type { Plan, PlannedProblem } from '../record/plan.ts';
+import { disturbingFaults, recordedFaults } from '../record/recorded-faults.ts';
+import type { Symptom } from '../record/result.ts';
+import { truncate } from '../support/truncate.ts';
+import type { Finding } from './finding.ts';
+import type { CutShort } from './statistics.ts';
+
+/** A period on the history's clock, in nanoseconds. */
+interface Period {
+  readonly from: number;
+  readonly to: number;
+}
+
+/** One occurrence of a symptom. */
+interface Occurrence {
+  readonly name: string;
+  /** Its description, and the output that belongs to it. */
+  readonly text: string;
+  /** The periods of the operations that show it. If there are none, it may have occurred at any time. */
+  readonly periods: readonly Period[];
+}
+
+/** What the judge has found out about a run that did not pass. */
+interface Outcome {
+  readonly checks: readonly Verdict[];
+  /** The checks that gave no result, if that counts against the system. */
+  readonly suspicious: readonly Verdict[];
+  /** The findings that a pass requires. */
+  readonly findings: readonly Finding[];
+  readonly cutShort: CutShort | undefined;
+}
+
+/** The recorded events of a run. */
+export interface Events {
+  readonly history: Pick<History, 'callTime' | 'returnTime'>;
+  readonly annotations: readonly Annotation[];
+}
+
+const MAX_EXAMPLE = 500;
+/** A write that was acknowledged this long before a fault may not have been replicated yet, in nanoseconds. */
+const BEFORE_FAULT_NS = 1e9;
+
+/**
+ * Returns the symptoms of a run that did not pass. Every listed anomaly, every crash and every unexplained error is
+ * compared with the plan's known problems on its own, so one that is known cannot hide another of the same kind. A name
+ * therefore appears twice if only some of its occurrences are known.
+ */
+export function symptomsOf(plan: Plan, outcome: Outcome, events: Events): Symptom[] {
+  const timeline = new FaultTimeline(plan.known ? events.annotations : []);
+  const symptoms = new Map<string, Symptom>();
+  for (const occurrence of occurrencesIn(outcome, events)) {
+    const { name } = occurrence;
+    const problem = plan.known?.find((one) => isMatch(one, occurrence, plan.versions['system'], timeline));
+    const key = `${name}\n${problem?.reason}`;
+    const example = truncate(occurrence.text.split('\n')[0] ?? '', MAX_EXAMPLE);
+    if (!symptoms.has(key))
+      symptoms.set(key, problem ? { name, known: descriptionOf(problem) } : { name, example });
+  }
+  // The verdict may describe a known problem, so the user needs an example of what is new beside it.
+  const all = [...symptoms.values()];
+  return all.some(({ known }) => known) ? all : all.map(({ name }) => ({ name }));
+}
+
+const descriptionOf = ({ symptom: _, when: __, ...description }: PlannedProblem): Symptom['known'] =>
+  description;
+
+/**
+ * Returns the violations and the bad news of a run. Only if there are none does it return what else prevented a verdict,
+ * because a run that goes wrong usually tests too little as well.
+ */
+function occurrencesIn({ checks, suspicious, findings, cutShort }: Outcome, events: Events): Occurrence[] {
+  const output = annotationsNamed(events.annotations, 'failed').flatMap(
+    (one) => one.details?.lastLines ?? [],
+  );
+  const violations = leaves(checks)
+    .filter(({ valid }) => valid === false)
+    .flatMap(({ checker, anomalies }): Occurrence[] =>
+      anomalies.length === 0
+        ? [{ name: checker, text: '', periods: [] }]
+        : anomalies.map((anomaly) => ({
+            name: `${checker}/${anomaly.kind}`,
+            text: [anomaly.explanation, ...(checker === RECOVERY ? output : [])].join('\n'),
+            periods: periodsOf(anomaly, events),
+          })),
+    );
+  const missing = findings.filter(({ enough, isViolation }) => !enough && !isViolation);
+  const isFailureReported = violations.some(({ name }) => covers({ signature: RECOVERY }, name));
+  const failures = cutShort?.why === 'failed' && !isFailureReported ? [cutShort.message] : [];
+  const bad = [
+    ...violations,
+    ...failures.map((message) => withoutVerdict('could not run', [message, ...output].join('\n'))),
+    // An early end explains why the final state is unknown, but not the crashes and errors before it.
+    ...missing.filter(({ isBadNews, cases }) => isBadNews && (!cutShort || cases)).flatMap(ofFinding),
+    ...(cutShort ? [] : suspicious.map(ofCheck)),
+  ];
+  if (bad.length > 0) return bad;
+  return [
+    ...leaves(checks)
+      .filter(({ valid }) => valid === 'unknown')
+      .map(ofCheck),
+    ...missing.flatMap(ofFinding),
+  ];
+}
+
+/** The check that reports a node that did not become ready again, which also ends the run. */
+const RECOVERY = 'recovery';
+
+const withoutVerdict = (what: string, text: string, periods: readonly Period[] = []): Occurrence => ({
+  name: `${NO_VERDICT}/${what}`,
+  text,
+  periods,
+});
+
+const ofCheck = ({ checker, reason = '' }: Verdict): Occurrence => withoutVerdict(checker, reason);
+
+const ofFinding = ({ what, shortfall, cases }: Finding): Occurrence[] =>
+  cases?.map((one) => withoutVerdict(what, one.message, [one])) ?? [withoutVerdict(what, shortfall)];
+
+/** Returns the periods of an anomaly's operations. An operation that never ended counts only at its invocation. */
+function periodsOf({ operations }: Anomaly, { history }: Events): readonly Period[] {
+  return operations.flatMap((id) => {
+    const [from, to] = [history.callTime[id], history.returnTime[id] ?? Infinity];
+    return from === undefined ? [] : { from, to: to === Infinity ? from : to };
+  });
+}
+
+const orAnyTime = (periods: readonly Period[]): readonly Period[] =>
+  periods.length > 0 ? periods : [{ from: -Infinity, to: Infinity }];
+
+function isMatch(
+  { symptom, when: { versions, after, during, message } = {} }: PlannedProblem,
+  { name, text, periods }: Occurrence,
+  version: string | undefined,
+  timeline: FaultTimeline,
+): boolean {
+  const isAfter = (fault: Period): boolean => orAnyTime(periods).some(({ to }) => fault.from <= to);
+  // The final reads reveal whatever went wrong at any time, so they say nothing about when it did.
+  const isDuring = (fault: Period): boolean =>
+    orAnyTime(periods.filter(({ from }) => from < timeline.finalPhaseAt)).some(
+      ({ from, to }) => fault.from - BEFORE_FAULT_NS <= to && from <= fault.to + AFTERMATH_NS,
+    );
+  return (
+    covers({ signature: symptom }, name) &&
+    (versions?.some((one) => `${version}.`.startsWith(`${one}.`)) ?? true) &&
+    (message?.some((part) => text.includes(part)) ?? true) &&
+    (after?.some((fault) => timeline.of(fault).some(isAfter)) ?? true) &&
+    (during?.some((fault) => timeline.of(fault).some(isDuring)) ?? true)
+  );
+}
+
+/** The periods in which each kind of fault was active, including the steps of scenarios and the changes of leader. */
+class FaultTimeline {
+  readonly finalPhaseAt: number;
+  readonly #periods: ReadonlyMap<string, readonly Period[]>;
+
+  constructor(annotations: readonly Annotation[]) {
+    this.finalPhaseAt = phaseAnnotation(annotations, 'final')?.time ?? Infinity;
+    const faults = disturbingFaults(recordedFaults(annotations)).map(({ name, from, to = Infinity }) => ({
+      name,
+      from: from * 1e9,
+      to: to * 1e9,
+    }));
+    const steps = annotationsNamed(annotations, 'step').flatMap(({ time, details }) =>
+      details?.actsAs === undefined ? [] : { name: details.actsAs, from: time, to: time },
+    );
+    const failovers = annotationsNamed(annotations, 'role').flatMap(({ time, details }) => {
+      if (details.role !== 'leader') return [];
+      const causes = [...faults, ...steps].filter(
+        ({ from, to }) => from <= time && time <= to + AFTERMATH_NS,
+      );
+      if (causes.length === 0) return [];
+      const [from, to] = [causes.map((one) => one.from), causes.map((one) => one.to)];
+      return { name: 'leader change', from: Math.min(...from), to: Math.max(time, ...to) };
+    });
+    this.#periods = Map.groupBy([...faults, ...steps, ...failovers], ({ name }) => name);
+  }
+
+  of(fault: string): readonly Period[] {
+    return this.#periods.get(fault) ?? [];
+  }
+}

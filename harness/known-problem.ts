@@ -1,0 +1,85 @@
+/**
+ * A problem that is already known, such as a documented weakness or a bug that has not been fixed yet. A system lists
+ * its own in {@link System.known}, and a project can list more in its configuration.
+ *
+ * A known problem never changes the verdict of a test. If everything that went wrong in a test is known, Labrys says so,
+ * and the test neither ends nor fails a swarm or a nightly run. See docs/how-to/known-problems.md.
+ */
+export interface KnownProblem {
+  /**
+   * The signature that Labrys prints for the problem, such as `mykv/set/set-full/lost`, or a list of signatures. In a
+   * system's own list, omit the first part, which names the system. A `*` stands for any one part, and a signature that
+   * is truncated at a `/` matches all that begin with it. A test without a verdict is matched only by a signature that
+   * includes the part `no verdict`.
+   */
+  readonly signature: string | readonly string[];
+  /** A sentence that says what the problem is. */
+  readonly reason: string;
+  /** A link to a description of the problem, such as the URL of an issue. */
+  readonly issue?: string;
+  /** The circumstances in which the problem occurs. In any others, the same signature counts as a new problem. */
+  readonly when?: Circumstances;
+  /** The last day (in UTC) on which the problem is accepted, such as `2026-12-31`. By default, it never expires. */
+  readonly until?: string;
+  /**
+   * Whether a nightly run fails if none of its tests reproduces the problem. Use it to check that the tests can find a
+   * bug. It is allowed only in the configuration.
+   */
+  readonly required?: boolean;
+}
+
+/** The conditions of a {@link KnownProblem}. Each condition must hold, and a list holds if one of its entries does. */
+export interface Circumstances {
+  /** The versions that the nodes may have reported. `3.4` stands for every version that begins with `3.4.`. */
+  readonly versions?: readonly string[];
+  /** The values that options of the system may have, as in `{ wait: ['0'] }`. */
+  readonly options?: Readonly<Record<string, readonly string[]>>;
+  /** The forms of operations that cause the problem. The clients must have been allowed to use one of them. */
+  readonly forms?: readonly string[];
+  /** The faults that do lasting harm. One of them must have begun before the problem was seen. */
+  readonly after?: readonly string[];
+  /**
+   * The faults around which the problem occurs. One of the operations that show the problem must lie between 1 s before
+   * such a fault and 10 s after it. `leader change` stands for any change of leader, together with the faults that led to it.
+   */
+  readonly during?: readonly string[];
+  /** Text that the description of the problem must contain, or the last output of the node that failed. */
+  readonly message?: readonly string[];
+}
+
+/** A known problem with a single signature. */
+export type KnownEntry = Omit<KnownProblem, 'signature'> & { readonly signature: string };
+
+/** The part of a signature that distinguishes a test without a verdict from a violation. */
+export const NO_VERDICT = 'no verdict';
+
+/** Returns one entry for each signature of each problem. */
+export const entriesOf = (problems: readonly KnownProblem[] = []): readonly KnownEntry[] =>
+  problems.flatMap((problem) => [problem.signature].flat().map((signature) => ({ ...problem, signature })));
+
+/** Returns whether an entry had expired at a time, which is given as any text that begins with a date. */
+export const hasExpired = ({ until }: Pick<KnownProblem, 'until'>, time: string): boolean =>
+  until !== undefined && time.slice(0, 10) > until;
+
+/** Returns whether the signature of an entry matches the signature `found`. See {@link KnownProblem.signature}. */
+export function covers({ signature }: Pick<KnownEntry, 'signature'>, found: string): boolean {
+  const [wanted, parts] = [partsOf(signature), found.split('/')];
+  return (
+    wanted.length <= parts.length &&
+    wanted.every((part, i) => part === '*' || part === parts[i]) &&
+    wanted.includes(NO_VERDICT) === parts.includes(NO_VERDICT)
+  );
+}
+
+/**
+ * Removes the leading parts `prefix` from a signature, and returns the rest. The rest is empty if the signature matches
+ * every violation with that prefix. Returns undefined if it matches none.
+ */
+export function withoutPrefix(signature: string, prefix: string): string | undefined {
+  const [wanted, parts] = [partsOf(signature), prefix.split('/')];
+  const isMatch = wanted.slice(0, parts.length).every((part, i) => part === '*' || part === parts[i]);
+  return isMatch ? wanted.slice(parts.length).join('/') : undefined;
+}
+
+const partsOf = (signature: string): readonly string[] =>
+  signature === '' ? [] : signature.replace(/\/$/, '').split('/');
