@@ -33,7 +33,7 @@ type StoreName = keyof typeof STORES;
  */
 export interface JobQueue extends Pick<
   System,
-  'name' | 'about' | 'options' | 'packages' | 'intolerantOf' | 'rate'
+  'name' | 'about' | 'options' | 'packages' | 'intolerantOf' | 'known' | 'rate'
 > {
   readonly store: StoreName | ((options: Options) => StoreName);
   /**

@@ -10,6 +10,7 @@ import { startCommand } from './start.ts';
 import { admin, verify } from './stored-data.ts';
 import { isAtLeast215, requireSyncInterval } from './version.ts';
 import { watchClient } from './watch.ts';
+import { known } from './known.ts';
 
 /** JetStream keeps at most five replicas of a stream. */
 const MAX_REPLICAS = 5;
@@ -37,6 +38,7 @@ const STALE_READS = { mayBeStale: ['true'], within: ['5000'] };
 export default defineSystem({
   name: 'nats',
   about: 'NATS JetStream from Debian’s packages: one stream, replicated by Raft to all nodes',
+  known,
   minNodes: () => 2,
   readySeconds: 60,
   ports: { client: 4222, cluster: 6222, monitor: 8222 },

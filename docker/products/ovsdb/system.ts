@@ -3,6 +3,7 @@ import { debianVersions } from '../debian-image.ts';
 import { clients } from './clients.ts';
 import { OvsdbConnection, type Result } from './connection.ts';
 import { DATABASE, SCHEMA, TICKS } from './store.ts';
+import { known } from './known.ts';
 
 /**
  * The timeout for queries about a node's state. It is short so that a paused or partitioned node does not delay the
@@ -19,6 +20,7 @@ const versions = debianVersions('ovsdb', import.meta.dirname, {
 export default defineSystem({
   name: 'ovsdb',
   about: 'OVSDB from Debian’s packages: Open vSwitch’s database, clustered by Raft',
+  known,
   ports: { db: 6640, raft: 6644 },
   options: {
     reads: {

@@ -2,12 +2,14 @@ import { jobQueue, nodeProgram } from 'labrys/job-queue';
 import type { Job } from 'labrys/workloads/jobs';
 import { READY_TEXT } from '../job-worker.ts';
 import { ORDERED, PLAIN, QUEUE_OPTIONS } from './queues.ts';
+import { known } from './known.ts';
 
 const PACKAGES = ['pg-boss@12'];
 
 export default jobQueue({
   name: 'pg-boss',
   about: 'the pg-boss job queue, backed by PostgreSQL; the workers are the nodes',
+  known,
   store: 'postgresql',
   packages: () => PACKAGES,
   rate: 20,

@@ -81,9 +81,12 @@ return #keys > 0 and table.concat(keys, ' ') or 'no keys'`;
 /** The fields of `XINFO STREAM` that describe one server's memory or clock. */
 const LOCAL_FIELDS = 'radix-tree-keys radix-tree-nodes seen-time active-time iids-added iids-duplicates';
 
-/** Returns what current versions are known to copy wrongly. `idle:p` is the consumer `p` while it has no pending entry. */
+/** Returns what this version is known to copy wrongly. `idle:p` is the consumer `p` while it has no pending entry. */
 const knownDifferences = (info: Readonly<Record<string, string>>): string =>
-  'valkey_version' in info ? 'idle:claimer idle:p idle:q' : 'idle:claimer';
+  [
+    'valkey_version' in info ? 'idle:claimer idle:p idle:q' : 'idle:claimer',
+    info['redis_version']?.startsWith('7.0.') ? 'entries-read lag' : '',
+  ].join(' ');
 
 /** A connection to one server. It is never reopened, so a restart or a failover ends a check with an ordinary error. */
 class Server implements Disposable {

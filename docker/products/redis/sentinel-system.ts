@@ -11,6 +11,7 @@ import { randomCommandsOption } from './random-commands.ts';
 import { GET_PRIMARY, SERVICE, sentinelStore } from './sentinel-store.ts';
 import { offsetsClient } from './sessions.ts';
 import { admin, ballast, untilReplicated, verify } from './stored-data.ts';
+import { known } from './known.ts';
 
 /**
  * Creates a system that consists of a primary and its replicas, with automatic failover by Sentinel.
@@ -154,6 +155,7 @@ export const sentinelSystem = (
     }),
     clients: [...redisClients(sentinelStore), offsetsClient],
     forms,
+    known,
   });
 
 /**

@@ -1,0 +1,109 @@
+import type { KnownProblem } from 'labrys';
+
+const NO_RECOVERY = ['*/recovery/no recovery', '*/no verdict/recovery', '*/no verdict/could not run'];
+const LOSSES = [
+  'set/set-full/lost',
+  'log/log/lost entry',
+  'log/convergence/lost',
+  'queue/total queue/lost',
+  'redelivery/redelivery/lost',
+  'unique-ids/unique ids/duplicate id',
+  'register/linearizable/lost write',
+  'register/linearizable/stale read',
+];
+const REPETITIONS = [
+  'queue/total queue/duplicated',
+  'redelivery/redelivery/delivered after ack',
+  'watch/watches/repeated event',
+];
+const POWER_FAILURES = ['power-failure', 'torn-writes', 'lost-names'];
+
+export const known: readonly KnownProblem[] = [
+  {
+    signature: ['register', 'register without faults'].flatMap((workload) => [
+      `${workload}/linearizable/lost update`,
+      `${workload}/linearizable/not linearizable`,
+    ]),
+    reason: 'Two updates can both succeed in replacing the same revision of a key.',
+    issue: 'https://github.com/nats-io/nats-server/issues/4320',
+    when: { versions: ['2.9.10'] },
+  },
+  {
+    signature: 'register/linearizable/stale read',
+    reason: 'A former leader responds to reads with stale values.',
+    issue: 'https://github.com/nats-io/nats-server/issues/7146',
+    when: { during: ['leader change'] },
+  },
+  {
+    signature: [...LOSSES, ...REPETITIONS],
+    reason:
+      'Messages and acknowledgments are synced to disk only every two minutes, so a power failure can lose them.',
+    issue: 'https://jepsen.io/analyses/nats-2.12.1',
+    when: { options: { sync: ['2m', '10s'] }, after: POWER_FAILURES },
+  },
+  {
+    signature: ['*/recovery/no recovery', '*/no verdict/recovery', '*/no verdict/stored data'],
+    reason: 'A stream is synced to disk only every two minutes, so a power failure can destroy it.',
+    issue: 'https://jepsen.io/analyses/nats-2.12.1',
+    when: {
+      options: { sync: ['2m', '10s'] },
+      after: POWER_FAILURES,
+      message: ['stream not found', 'no write succeeded'],
+    },
+  },
+  {
+    signature: [
+      ...LOSSES,
+      'log/log/inconsistent offset',
+      'log/log/skipped entry',
+      'log/convergence/diverged',
+      'watch/watches/watchers disagree',
+      'watch/watches/skipped event',
+    ],
+    reason:
+      'After a change of leader, the replicas of a stream can diverge, and some of them then lack messages.',
+    issue: 'docs/bugs-found.md#new',
+    when: { versions: ['2.9.10', '2.10.27'], during: ['leader change'] },
+  },
+  {
+    signature: '*/stored data/wrong stored data',
+    reason:
+      'After a change of leader, the replicas of a stream can diverge, and some of them then lack messages.',
+    issue: 'docs/bugs-found.md#new',
+    when: {
+      versions: ['2.9.10', '2.10.27'],
+      after: ['leader change'],
+      message: ['disagree about the stream'],
+    },
+  },
+  {
+    signature: '*/stored data/wrong result of random commands',
+    reason:
+      'Once the newest message of a subject has been deleted, a request for its last message finds none.',
+    issue: 'findings/nats-last-of-subject-after-deletion.sh',
+    when: { versions: ['2.9.10'], message: ['reading the last of each subject'] },
+  },
+  {
+    signature: '*/stored data/wrong result of random commands',
+    reason: 'Purging one subject makes a consumer skip other subjects, whose messages may then be deleted.',
+    issue: 'findings/nats-purge-skips-messages.sh',
+    when: { versions: ['2.9.10'], options: { 'random-commands': ['interest'] } },
+  },
+  {
+    signature: ['queue/total queue/duplicated', 'redelivery/redelivery/delivered after ack'],
+    reason:
+      'A leader confirms an acknowledgment without a majority, so its successor can deliver the message again.',
+    issue: 'findings/nats-acknowledged-without-majority.sh',
+    when: { versions: ['2.9.10'], during: ['leader change', 'partition', 'kill', 'pause'] },
+  },
+  {
+    signature: NO_RECOVERY,
+    reason:
+      'After faults, a replica of a stream or a consumer may never catch up, so its server stays unhealthy.',
+    issue: 'https://github.com/nats-io/nats-server/issues/5976',
+    when: {
+      versions: ['2.9.10', '2.10.27'],
+      message: ['is not current', 'not current: group node unhealthy'],
+    },
+  },
+];

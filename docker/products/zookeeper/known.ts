@@ -1,0 +1,37 @@
+import type { KnownProblem } from 'labrys';
+
+const LOSSES = [
+  ...['stale read', 'lost write', 'lost update', 'not linearizable'].map(
+    (kind) => `register/linearizable/${kind}`,
+  ),
+  ...['lost', 'taken twice', 'not empty', 'out of order'].map((kind) => `queue/linearizable/${kind}`),
+  'set/set-full/lost',
+  'set/set-full/stale',
+  'counter/counter bounds/lost update',
+  'unique-ids/unique ids/duplicate id',
+  '*/stored data/wrong stored data',
+];
+
+export const known: readonly KnownProblem[] = [
+  {
+    signature: ['register/linearizable/stale read', 'set/set-full/stale'],
+    reason:
+      'A leader that has been replaced responds to `sync` without consulting a majority, so the next read can be stale.',
+    issue: 'https://issues.apache.org/jira/browse/ZOOKEEPER-1675',
+    when: { during: ['leader change'] },
+  },
+  {
+    signature: LOSSES,
+    reason:
+      'A full disk leaves part of a record in the transaction log, and at its next start the server ignores everything behind it.',
+    issue: 'docs/bugs-found.md#new',
+    when: { after: ['disk-full'] },
+  },
+  {
+    signature: LOSSES,
+    reason:
+      'A server does not sync the directory of a new transaction log, so a power failure can lose acknowledged writes.',
+    issue: 'https://www.usenix.org/conference/osdi14/technical-sessions/presentation/pillai',
+    when: { after: ['lost-names'] },
+  },
+];
