@@ -18,6 +18,7 @@ import { type Random, seeded } from '../random.ts';
 import type { HealJournal } from '../record/heal-journal.ts';
 import type { Recorder } from '../record/recorder.ts';
 import { CLIENTS, type Cluster, type Node, type NodeActivity } from '../runtime.ts';
+import { errorLine } from '../support/inspect-error.ts';
 import { exitDescription } from '../support/last-output.ts';
 import type { System } from '../system.ts';
 import type { Time } from '../time.ts';
@@ -691,7 +692,8 @@ export class Nemesis {
         journal.healed(scheduled.number);
         return;
       } catch (error) {
-        active.failure = messageOf(error);
+        const output = error instanceof NodeError ? errorLine(error.lastLines) : undefined;
+        active.failure = `${messageOf(error)}${output === undefined ? '' : `; its last output was “${output}”`}`;
         log({
           number: scheduled.number,
           fault: scheduled.fault,
