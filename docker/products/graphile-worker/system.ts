@@ -10,8 +10,9 @@ export default jobQueue({
   store: 'postgresql',
   packages: () => PACKAGES,
   // Graphile Worker cannot tolerate these faults. If a worker dies, or misses the reply that assigns it a job, that job
-  // stays locked for four hours.
-  intolerantOf: ['kill', 'connections'],
+  // stays locked for four hours. A worker also exits if its connection is reset while it completes a job, and a wrong
+  // clock can postpone jobs beyond the end of a test.
+  intolerantOf: ['kill', 'connections', 'reset', 'clock'],
   // Graphile Worker first retries a failed job after about 2.7 seconds (the constant e). Its lock on a job lasts four
   // hours, so `lease` only has to be longer than any test.
   with: {

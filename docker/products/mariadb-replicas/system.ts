@@ -6,6 +6,7 @@ import { commandsOf, filesOf, replicatedSystem } from '../mysql-replicas/replica
 import { runAs } from '../run-as.ts';
 import { WAIT_MS } from '../session-tokens.ts';
 import type { Query } from '../sql-session.ts';
+import { known } from './known.ts';
 
 const versions = debianVersions('galera', join(import.meta.dirname, '../galera'), {
   '10.11.19': 'bookworm',
@@ -23,6 +24,7 @@ const SERVER = 'mariadbd --defaults-file=my.cnf';
 export default replicatedSystem<number>({
   name: 'mariadb-replicas',
   about: 'MariaDB with asynchronous replication: a primary and replicas, with failover by an operator',
+  known,
   version: versions.option,
   recipe: (self, _, settings) => ({
     ...commandsOf(self, INITIALIZE, SERVER, (script, data) => runAs('mysql', { data }, settings, script)),

@@ -21,7 +21,7 @@ const CLIENT: MysqlProduct = {
 };
 
 /** The parts of a replicated system that differ between MySQL and MariaDB. */
-interface ReplicatedProduct<Token> extends Pick<System, 'name' | 'about' | 'recipe' | 'promises'> {
+interface ReplicatedProduct<Token> extends Pick<System, 'name' | 'about' | 'known' | 'recipe' | 'promises'> {
   readonly version: SystemOption;
   readonly replication: Replication;
   readonly tokens: Omit<SqlTokens<Token>, 'connect' | 'isPrimary' | 'writeRegister'>;

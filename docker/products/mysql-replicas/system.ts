@@ -3,6 +3,7 @@ import { condaVersions } from '../conda-versions.ts';
 import { WAIT_MS, withTokens } from '../session-tokens.ts';
 import { formatGtids, type Gtids, mergeGtids, parseGtids } from './gtids.ts';
 import { commandsOf, filesOf, replicatedSystem } from './replicated-system.ts';
+import { known } from './known.ts';
 
 const versions = condaVersions('mysql-server', '9.6.0', { program: 'mysqld' });
 
@@ -13,6 +14,7 @@ const SERVER = 'mysqld --defaults-file=my.cnf --user=root';
 export default replicatedSystem<Gtids>({
   name: 'mysql-replicas',
   about: 'MySQL with asynchronous replication: a primary and replicas, with failover by an operator',
+  known,
   version: versions.option,
   promises: withTokens('causal'),
   recipe: (self, _, settings) => ({

@@ -13,4 +13,13 @@ export const known: readonly KnownProblem[] = [
     issue: 'docs/bugs-found.md#new',
     when: { during: ['leader change'] },
   },
+  {
+    signature: ['*/recovery', '*/no verdict/recovery', '*/no verdict/could not run'],
+    reason: 'After failed writes, a server can have a gap in its Raft log, and never starts again.',
+    issue: 'docker/products/ovsdb/README.md#a-server-rejects-its-log-after-failed-writes',
+    when: {
+      after: ['disk-error', 'disk-full'],
+      message: ['skips past expected index', 'but last log index is'],
+    },
+  },
 ];

@@ -21,6 +21,8 @@ export default defineSystem({
   name: 'ovsdb',
   about: 'OVSDB from Debian’s packages: Open vSwitch’s database, clustered by Raft',
   known,
+  // The leader rejects a follower's transaction if the log has grown in the meantime, so a heavier load starves followers.
+  rate: 100,
   ports: { db: 6640, raft: 6644 },
   options: {
     reads: {

@@ -2,6 +2,7 @@ import { clientsOn, defineSystem, type Member, type Node } from 'labrys';
 import queue from 'labrys/workloads/queue';
 import { debianVersions } from '../debian-image.ts';
 import { connectTo, Queues } from './connection.ts';
+import { known } from './known.ts';
 
 const versions = debianVersions('rabbitmq', import.meta.dirname, {
   '3.10.8': 'bookworm',
@@ -32,6 +33,7 @@ const BESIDE_ERLANG = '$(dirname "$(readlink -f "$(command -v erl)")")';
 export default defineSystem({
   name: 'rabbitmq',
   about: 'RabbitMQ from Debian’s packages: quorum queues, which are replicated by Raft',
+  known,
   // Each node needs 7 s of CPU time to start, and the nodes join one after another.
   readySeconds: 240,
   ports: { amqp: 5672, erlang: 25672 },

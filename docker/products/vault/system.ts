@@ -4,6 +4,7 @@ import { condaVersions } from '../conda-versions.ts';
 import { askerOf, eventually, leadersAmong } from '../http-api.ts';
 import { counterOn, registerOn } from '../versioned-store.ts';
 import { Secrets, TOKEN, VAULT, vaultStore } from './api.ts';
+import { known } from './known.ts';
 
 const versions = condaVersions('vault', '2.0.1');
 const ask = askerOf(VAULT);
@@ -23,6 +24,7 @@ const credentials = new WeakMap<
 export default defineSystem({
   name: 'vault',
   about: 'Vault with integrated storage: versioned secrets, replicated by Raft',
+  known,
   rate: 50,
   readySeconds: 90,
   electionSeconds: 15,

@@ -1,0 +1,16 @@
+import type { KnownProblem } from 'labrys';
+
+export const known: readonly KnownProblem[] = [
+  {
+    signature: [
+      '*/recovery',
+      '*/no verdict/recovery',
+      '*/no verdict/could not run',
+      '*/no verdict/unexpected crashes',
+    ],
+    reason:
+      'A node does not sync its feature flags, so it fails to start after a power failure soon after its first start.',
+    issue: 'docs/bugs-found.md#new',
+    when: { after: ['power-failure', 'torn-writes', 'lost-names'], message: ['case_clause,{ok,[]}'] },
+  },
+];
