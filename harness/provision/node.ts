@@ -306,7 +306,7 @@ export class SandboxedNode extends AnyNode<SandboxedNodeRequest> implements Node
     const variables = Object.entries({ ...env, ...(await this.#newAssertionFolder()) }).map(
       ([name, value]) => `${name}=${value}`,
     );
-    const words = [this.member.data, ...variables, '', ...command];
+    const words = [this.member.data, ...(this.sandbox.inherited ?? []), ...variables, '', ...command];
     await this.#save(`${this.sandbox.folders.hold}/node`, words.map((word) => `${word}\0`).join(''));
     const changed = Object.entries(files).filter(([path, content]) => before[path] !== content);
     await this.#saveFiles(Object.fromEntries(changed));

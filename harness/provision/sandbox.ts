@@ -31,6 +31,11 @@ export interface Sandbox extends NodeEnd {
   readonly folders: Folders;
   /** Starts a program as the node's user, with the node's working directory and environment variables. */
   readonly start: Start;
+  /**
+   * The names of the variables that the node inherits from its machine. It is absent for a container, whose variables
+   * come from its image.
+   */
+  readonly inherited?: readonly string[];
   /** The relay through which clients in this process reach the node, if they have no direct route to it. */
   readonly relay?: ClientRelay;
   /**

@@ -15,6 +15,7 @@ import type { ClusterSpec, Cluster, ExitStatus, Member, Node, NodeState } from '
 import { onLines } from '../../support/sockets.ts';
 import { startProgram, type SpawnedProgram } from '../../support/start-program.ts';
 import type { Router } from './router.ts';
+import { nodeEnvironment } from '../../support/node-variables.ts';
 
 /** Starts the nodes as child processes, each in its own data directory. */
 export async function startProcesses(
@@ -33,12 +34,12 @@ export async function startProcesses(
   await using resources = new AsyncDisposableStack();
   resources.use(await registerRun({ run, folders: members.map(({ data }) => data) }));
   const nodes = members.map((self) => {
-    const { command } = spec.recipe(self, members);
+    const { command, env } = spec.recipe(self, members);
     return new ProcessNode(
       self.name,
       nodeFolder(folder, self.name),
       () => {
-        const program = startProgram(command, { cwd: self.data });
+        const program = startProgram(command, { cwd: self.data, env: nodeEnvironment(env) });
         log({ node: self.name, message: 'started', command, pid: program.pid });
         router.attach(self.name, program);
         return program;

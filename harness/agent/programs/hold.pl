@@ -13,8 +13,10 @@
 # Runs a command in the node's directory, with the node's environment variables.
 #
 # Both forms enter the network namespace FOLDER/network if it exists. hold.c describes the formats of FOLDER/node and
-# FOLDER/state. All descendants of this process belong to the node. The process is a subreaper, so it becomes the
-# parent of any descendant that is orphaned.
+# FOLDER/state. Unlike in a container, the node inherits a variable only if FOLDER/node lists its name without a value.
+#
+# All descendants of this process belong to the node. The process is a subreaper, so it becomes the parent of any
+# descendant that is orphaned.
 package Hold;
 use strict;
 use warnings;
@@ -93,7 +95,16 @@ sub execute {
     my ($data, @words) = split /\0/, do { local $/; <$file> }, -1;
     chdir $data or return;
     pop @words;
-    while (@words) { my ($name, $value) = split /=/, shift @words, 2; last unless defined $name; $ENV{$name} = $value }
+    # restore.pl finds the processes of a run by LABRYS_IN, and guest.pl needs LABRYS_PATH.
+    my %inherited = %ENV;
+    %ENV = ();
+    unshift @words, qw(LABRYS_IN LABRYS_PATH);
+    while (@words) {
+        my ($name, $value) = split /=/, shift @words, 2;
+        last unless defined $name;
+        $value //= $inherited{$name};
+        $ENV{$name} = $value if defined $value;
+    }
     @command = @words unless @command;
     no warnings;
     exec { $command[0] } @command;

@@ -1,11 +1,18 @@
 import { mkdir } from 'node:fs/promises';
 import { execa } from 'execa';
 import type { DataCopier } from '../initial-data.ts';
+import { nodeEnvironment } from '../../support/node-variables.ts';
 
 /** Returns a copier that keeps initial data as plain files, and copies them into the directory `data`. */
 export const copierTo = (data: string): DataCopier => ({
   async create(cwd, { command: [program = '', ...words], env }, cancelSignal) {
-    await execa(program, words, { cwd, env, stdin: 'ignore', cancelSignal });
+    await execa(program, words, {
+      cwd,
+      env: nodeEnvironment(env),
+      extendEnv: false,
+      stdin: 'ignore',
+      cancelSignal,
+    });
   },
   async copy(folder) {
     await mkdir(data, { recursive: true });

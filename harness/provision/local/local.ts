@@ -18,6 +18,7 @@ import { insideNamespace } from './enter-namespace.ts';
 import { copierTo } from './initial-data.ts';
 import { createLocalNetwork, maxNodes } from './network.ts';
 import { thisMachine } from './this-machine.ts';
+import { INHERITED_VARIABLES } from '../../support/node-variables.ts';
 
 /**
  * Returns a runtime that runs nodes as processes on this machine. Each node has its own network namespace, and a bridge
@@ -74,7 +75,8 @@ const findSandboxes: FindSandboxes = async (spec, resources) => {
     const container = { id: pid, pid: Number(pid), started: Number(started) };
     const start: Start = (command) => machine.startProgram(['programs/hold.pl', hold, '--', ...command]);
     const prepare = async (recipe: Recipe): Promise<Recipe> => ({ ...recipe, command: resolved(recipe) });
-    return { ...node, machine, container, folders: { hold, data }, start, prepare, copierTo };
+    const folders = { hold, data };
+    return { ...node, machine, container, folders, inherited: INHERITED_VARIABLES, start, prepare, copierTo };
   });
   return { sandboxes, setCuts: (cuts) => network.tables.setCuts(cuts) };
 };

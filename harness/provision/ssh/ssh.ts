@@ -18,6 +18,7 @@ import { hostsOf, type ResolvedHost } from './host/host.ts';
 import { packGzip } from './pack.ts';
 import { MachineInUse, openSession, type SshSession } from './session.ts';
 import { gatherFacts } from './machine-facts.ts';
+import { INHERITED_VARIABLES } from '../../support/node-variables.ts';
 
 /**
  * Returns a runtime that runs nodes on machines reached over SSH, with one node per machine. It uses only the machines
@@ -157,6 +158,7 @@ async function sandboxOn(
     machine: session,
     container: await enterContainer(agent, name, String(pid).trim()),
     folders: { data: `${folder}/data`, hold: folder },
+    inherited: INHERITED_VARIABLES,
     addresses,
     clients: await clientsOf(addresses, facts.client, side),
     relay: side.relay,
