@@ -9,6 +9,7 @@ import { printError } from '../support/output.ts';
 import { currentWait } from '../support/waiting.ts';
 import type { Observer, Progress } from '../run/run-test.ts';
 import { breakSilence, briefWaitMs, endLoading, silence } from './loading.ts';
+import { masked } from '../support/secrets.ts';
 
 /**
  * Shows the progress of a run on stderr. On a terminal it shows a live view, and otherwise it prints a line every ten
@@ -172,7 +173,7 @@ const progressLine = (now: Progress): string =>
 /** Describes what the run is waiting for. The text comes from a node, so it is escaped and truncated. */
 function waiting({ waitingFor: [first = '', ...others] }: Progress): string {
   const more = others.length > 0 ? ` (and ${others.length} more)` : '';
-  return `waiting for ${escapeControls(first).slice(0, 120)}${more}`;
+  return `waiting for ${escapeControls(masked(first)).slice(0, 120)}${more}`;
 }
 
 function progressBlock(now: Progress): string {

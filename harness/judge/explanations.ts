@@ -78,6 +78,7 @@ export class Explanations {
   readonly #ofFiles: readonly Disturbance[];
   readonly #busy: readonly AnnotationNamed<'busy'>['details'][];
   readonly #expected: readonly RegExp[];
+  readonly #masked: ReadonlyMap<string, boolean>;
   /** The fault that was found last. Mishaps come in bursts, so it is tried first. */
   #latest: Disturbance | undefined;
 
@@ -97,6 +98,8 @@ export class Explanations {
     );
     this.#busy = annotationsNamed(annotations, 'busy').map(({ details }) => details);
     this.#expected = expectedErrors.map(({ source, flags }) => new RegExp(source, flags));
+    const { maskedErrors = [] } = annotationsNamed(annotations, 'phase').at(-1)?.details ?? {};
+    this.#masked = new Map(maskedErrors.map(({ message, isExpected }) => [message, isExpected]));
   }
 
   /** Returns whether a fault or a crash was close enough to explain a failure at this time and place. */
@@ -129,7 +132,7 @@ export class Explanations {
 
   /** Returns whether the system lists this error in its `expectedErrors`. */
   isExpected(message: string): boolean {
-    return this.#expected.some((pattern) => message.search(pattern) >= 0);
+    return this.#masked.get(message) ?? this.#expected.some((pattern) => message.search(pattern) >= 0);
   }
 
   /** Returns whether the system expects this mishap, or a suitable fault was close to it. */

@@ -18,6 +18,7 @@ import { emptyStatistics, statistics, type CutShort } from './statistics.ts';
 import { inThread } from './threads.ts';
 import type { NamedSubject } from './tasks.ts';
 import type { ReadHistory } from '../record/annotations.ts';
+import { masked } from '../support/secrets.ts';
 
 /** The test that produced a history. */
 export interface JudgedTest {
@@ -102,7 +103,8 @@ export async function judge(
     async ({ name }, checker): Promise<Checked> => {
       const reply = await inThread({ ...task, checker, defersMap: needsMap !== false }, limits);
       if ('answer' in reply) return reply.answer;
-      return { verdict: { checker: name, valid: 'unknown', reason: reply.failed, anomalies: [], facts: {} } };
+      const reason = masked(reply.failed);
+      return { verdict: { checker: name, valid: 'unknown', reason, anomalies: [], facts: {} } };
     },
     { concurrency },
   );

@@ -9,6 +9,7 @@ import { nodeCommand } from '../simulation/programs/command.ts';
 import { locatedMessage, locationOf } from '../support/source-location.ts';
 import type { Settings, System } from '../system.ts';
 import { problemsOfRecipe } from './plugin-schemas.ts';
+import { addRecipe } from '../support/secrets.ts';
 
 /**
  * Does a dry run of the system's `recipe` before anything is started, using placeholders for the run's nodes. If the
@@ -29,6 +30,7 @@ export function checkRecipes(plan: Plan, system: System, settings: Settings): vo
         `${positionOf(system, members, settings) ?? plan.system}: the recipe of ${system.name} for ${self.name} is not valid:\n${problems.map((line) => `  - ${line}`).join('\n')}`,
         { hint: "It should look like { command: ['my-server', '--port', '8080'] }." },
       );
+    addRecipe(recipe);
     if (plan.runtime === 'sim') nodeCommand(recipe);
     else if (settings.runtime !== 'local') continue;
     else {

@@ -14,6 +14,7 @@ import {
   type OptionRow,
   type TestOptions,
 } from './test-options.ts';
+import { addOptions, addPublicNames, addSettings, currentMask } from '../support/secrets.ts';
 
 export const OPTION_NAMES = Object.keys(OPTIONS) as readonly OptionName[];
 
@@ -53,7 +54,9 @@ export function parseTest(words: readonly string[]): Test {
     throw new UsageError(cause.message.replace(/^error: /, '').replace('\n', ' '), { cause });
   }
   const system = command.args[0] as string;
-  return { system, options: withRuntimeOf(system, parseOptions(command.opts())) };
+  const test = { system, options: withRuntimeOf(system, parseOptions(command.opts())) };
+  addSecretsOfTest(test);
+  return test;
 }
 
 /**
@@ -72,6 +75,29 @@ export function wordsOf({ system, options }: Test): readonly string[] {
   return [system, ...words];
 }
 
-/** Returns the shell command that reproduces a test. */
-export const reproduceCommand = (test: Test, command: 'test' | 'errors' = 'test'): string =>
-  ['npx', 'labrys', command, ...wordsOf(test)].map(quoted).join(' ');
+/** Makes the secrets among a test's options known, and keeps the paths of the test readable. */
+export function addSecretsOfTest({ system, options }: Test): void {
+  addPublicNames([process.cwd(), system, options.results, options.workload]);
+  addOptions(options.options);
+  addOptions(options.with);
+  addOptions(options.upgrade);
+  addSettings(options.client ?? '');
+}
+
+/** Matches the flags whose values are chosen freely, and may therefore contain secrets. */
+const FREE_TEXT = /^--(option|with|upgrade|client)(=|$)/;
+
+/** Joins words into a shell command, and masks the secrets in the values of its options. */
+export const recordedCommand = (words: readonly string[]): string =>
+  words
+    .map((word, i) => {
+      const flag = word.startsWith('--') ? word : (words[i - 1] ?? '');
+      return quoted(FREE_TEXT.test(flag) ? currentMask().data(word) : word);
+    })
+    .join(' ');
+
+/** Returns the shell command that reproduces a test. Secrets in its options are masked. */
+export function reproduceCommand(test: Test, command: 'test' | 'errors' = 'test'): string {
+  addSecretsOfTest(test);
+  return recordedCommand(['npx', 'labrys', command, ...wordsOf(test)]);
+}

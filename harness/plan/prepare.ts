@@ -21,6 +21,7 @@ import { hasEarlyVerdict, selectWorkload } from './select-workload.ts';
 import { hasTransactions } from './swarm/draw-faults.ts';
 import type { TestOptions } from './test-options.ts';
 import { waitingFor } from '../support/waiting.ts';
+import { addOptions, addPublicNames } from '../support/secrets.ts';
 
 /**
  * A test whose plug-ins have been loaded, whose options have been validated, and whose plan has been created. It can be
@@ -109,6 +110,8 @@ export async function prepare(
 
   const selection = { ...test, load, faults: selected, traits, nodes };
   const plan = withKnownProblems(planTest(selection), system, requestedOptions);
+  addPublicNames(namesIn(plan));
+  addOptions(load.options as Record<string, unknown>);
   checkSize(plan.nodes.length, system, settings, load.workload.name);
   checkRecipes(plan, system, settings);
   return {
@@ -127,6 +130,17 @@ export async function prepare(
       : options.upgrade && upgradedRecipes(options.upgrade, { plan, system, settings }, faults),
   };
 }
+
+/** Returns the names by which the files of a run refer to each other and to the parts of the test. */
+const namesIn = ({ name, nodes, workload, models = [], faults, bug, versions }: Plan) => [
+  name,
+  ...nodes,
+  workload.name,
+  ...models,
+  ...faults.flatMap(({ fault, variant }) => [fault, variant]),
+  bug,
+  ...Object.values(versions),
+];
 
 /** Rejects a test that has too few nodes for the system. */
 function checkSize(nodes: number, { name, minNodes }: System, settings: Settings, workload: string): void {

@@ -5,6 +5,7 @@ import type { RuntimeName } from '../runtime.ts';
 import { usesImages } from '../settings.ts';
 import { quorumNeededBy, type Settings, type System } from '../system.ts';
 import { needsImage } from './check-recipes.ts';
+import { addSecretsOfTest, wordsOf } from './command-line.ts';
 import { withRuntimeOf } from './compose/compose-file.ts';
 import { drawTest } from './swarm/draw-test.ts';
 import { isSwarm } from './parse.ts';
@@ -15,6 +16,8 @@ import { withRuntimeHere } from './select-runtime.ts';
 import { selectSystem } from './select-system.ts';
 import type { SwarmRole } from './swarm/role.ts';
 import { seedOf, type TestOptions } from './test-options.ts';
+import { addEnvironment, addOptions } from '../support/secrets.ts';
+import { MASK } from '../support/mask.ts';
 
 /**
  * A test whose system has been loaded and whose options have been resolved. It is the input to all later steps of
@@ -43,7 +46,11 @@ export interface ResolvedTest {
 /** Loads the system and resolves the options. Throws a {@link UsageError} if the system does not accept them. */
 export async function resolveTest(specifier: string, requested: TestOptions): Promise<ResolvedTest> {
   const forFile = withRuntimeOf(specifier, requested);
+  addSecretsOfTest({ system: specifier, options: requested });
+  requireUnmasked(wordsOf({ system: specifier, options: requested }));
   const { system, project, account, variables = {} } = await selectSystem(specifier, forFile);
+  // The system's file may have loaded more variables.
+  addEnvironment();
   const withVariables =
     Object.keys(variables).length === 0
       ? forFile
@@ -51,6 +58,7 @@ export async function resolveTest(specifier: string, requested: TestOptions): Pr
   const { options, role } = await completeOptions(system, withRuntimeHere(system, specifier, withVariables));
   const { runtime = 'local', nemesis = options.upgrade ? 'upgrade' : 'none', bug } = options;
   const chosen = { options: systemOptions(system, options.options), bug, ...(account && { account }) };
+  addOptions(chosen.options);
   if (bug !== undefined && !Object.hasOwn(system.bugs ?? {}, bug))
     throw new UsageError(`${system.name} has no bug called ${JSON.stringify(bug)}`, {
       hint: availableNames(Object.keys(system.bugs ?? {})),
@@ -68,6 +76,15 @@ export async function resolveTest(specifier: string, requested: TestOptions): Pr
   const resolved = runtime === 'vm' ? inGuest(test) : test;
   requireEffectiveOptions(resolved);
   return resolved;
+}
+
+/** Rejects a recorded command in which a secret was masked, because it would run a different test. */
+function requireUnmasked(words: readonly string[]): void {
+  const word = words.find((one) => one.includes(MASK));
+  if (word !== undefined)
+    throw new UsageError(`${word}: this option contained a secret, which was not recorded with the run`, {
+      hint: `Run the test with the real value in place of ${MASK}. To shrink or replay such a test, let the system read the secret from an environment variable instead.`,
+    });
 }
 
 /**

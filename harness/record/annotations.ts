@@ -113,6 +113,11 @@ const anyAnnotation = v.variant('name', [
       hiddenErrors: v.optional(
         list(record({ what: string, node: string, time: number, until: number, message: string })),
       ),
+      /**
+       * Says for each of these messages whether the system expects the error. The patterns in the plan cannot tell,
+       * because a secret was masked in the message or in a pattern. It is set only for the phase `end`.
+       */
+      maskedErrors: v.optional(list(record({ message: string, isExpected: flag }))),
       /** The messages of the errors that a client threw as a `Violation`. It is set only for the phase `end`. */
       violatingErrors: v.optional(list(string)),
       /**

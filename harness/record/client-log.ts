@@ -1,5 +1,6 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
+import { masked } from '../support/secrets.ts';
 
 /** The size limit of `clients.log`, which keeps a program that prints in a loop from filling the disk. */
 const MAX_BYTES = 32 << 20;
@@ -16,7 +17,7 @@ export function openClientLog(folder: string): Disposable & { readonly write: (l
       if (room <= 0) return;
       try {
         fd ??= openSync(join(folder, 'clients.log'), 'a');
-        room -= writeSync(fd, `${line}\n`);
+        room -= writeSync(fd, `${masked(line)}\n`);
         if (room <= 0) writeSync(fd, 'Further output was dropped.\n');
       } catch {
         // Just stop logging. If the disk is full, the history's recorder will report that.

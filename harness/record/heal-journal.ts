@@ -1,5 +1,6 @@
 import { closeSync, existsSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
+import { maskedJson } from '../support/secrets.ts';
 
 /**
  * The journal `heal.jsonl`, which records when faults are started and healed. Each fault is written before it is
@@ -18,7 +19,7 @@ export interface HealJournal {
 export function openHealJournal(folder: string): HealJournal & Disposable {
   const fd = openSync(join(folder, 'heal.jsonl'), 'a');
   // No sync is needed, because written data survives the death of this process.
-  const write = (line: object): void => void writeSync(fd, `${JSON.stringify(line)}\n`);
+  const write = (line: object): void => void writeSync(fd, `${maskedJson(JSON.stringify(line))}\n`);
   // Ignores write errors, because a full disk must not prevent a fault from being healed. At worst, missing entries
   // make the journal list faults that were in fact healed.
   const tryTo = (line: object): void => {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { requireRegularFile } from '../support/regular-files.ts';
 import type { MessageBatch } from '../system.ts';
+import { maskedJson } from '../support/secrets.ts';
 
 /** A node's response to one request for its message trace. All times are in nanoseconds. */
 export interface MessageRecord {
@@ -69,7 +70,7 @@ export function openMessageLog(folder: string): MessageLog {
       remaining -= record.events.length;
       try {
         fd ??= openSync(join(folder, MESSAGE_FILES[0]), 'a');
-        writeSync(fd, `${JSON.stringify(record)}\n`);
+        writeSync(fd, `${maskedJson(JSON.stringify(record))}\n`);
       } catch {
         close();
       }

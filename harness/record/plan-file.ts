@@ -6,6 +6,8 @@ import { requireRegularFiles } from '../support/regular-files.ts';
 import type { Parsed } from '../support/schema.ts';
 import { parsePlan, type Plan } from './plan.ts';
 import { command } from '../support/hints.ts';
+import { maskedCopy } from '../support/secrets.ts';
+import { recordablePatterns } from './history-mask.ts';
 
 /** A run whose directory has been created and contains its plan. */
 export interface StartedRun {
@@ -26,7 +28,7 @@ export function writePlan(results: string, planned: Plan): StartedRun {
     makeFolder(results);
     const { folder, plan } = makeRunFolder(results, planned);
     try {
-      const content = `${JSON.stringify(plan, null, 2)}\n`;
+      const content = `${JSON.stringify(maskedPlan(plan), null, 2)}\n`;
       writeFileSync(join(folder, 'plan.json'), content, { flag: 'wx', flush: true });
     } catch (cause) {
       rmSync(folder, { recursive: true });
@@ -46,15 +48,30 @@ export function writePlan(results: string, planned: Plan): StartedRun {
  * the version of the system under test.
  */
 export function recordVersions(folder: string, plan: Plan, versions: Plan['versions']): Plan {
-  const known = { ...plan, versions: { ...plan.versions, ...versions } };
+  const known = { ...plan, versions: { ...plan.versions, ...maskedCopy(versions) } };
   replacePlan(folder, known);
   return known;
+}
+
+/** Returns a plan without its secrets. Its commands need no change, because they are masked when they are created. */
+export function maskedPlan(plan: Plan): Plan {
+  const { options, workload, requires } = plan;
+  return {
+    ...plan,
+    options: maskedCopy(options),
+    ...(plan.known && { known: maskedCopy(plan.known) }),
+    workload: { ...workload, options: maskedCopy(workload.options) },
+    requires: {
+      ...requires,
+      ...(requires.expectedErrors && { expectedErrors: recordablePatterns(requires.expectedErrors) }),
+    },
+  };
 }
 
 /** Replaces a run's plan atomically. */
 export function replacePlan(folder: string, plan: Plan): void {
   const path = join(folder, 'plan.json');
-  writeFileSync(`${path}.part`, `${JSON.stringify(plan, null, 2)}\n`);
+  writeFileSync(`${path}.part`, `${JSON.stringify(maskedPlan(plan), null, 2)}\n`);
   renameSync(`${path}.part`, path);
 }
 

@@ -17,6 +17,7 @@ import { writeFailure } from '../support/inspect-error.ts';
 import type { Time } from '../time.ts';
 import { BufferedLines, endLine, invokeLine, jsonOf } from './lines.ts';
 import type { Annotation, AnnotationArguments } from './annotations.ts';
+import { HistoryMask } from './history-mask.ts';
 
 /**
  * Records the invocations and completions of operations in `history.jsonl`, in the order in which its methods are
@@ -74,7 +75,7 @@ const simulationFlushLength = 1 << 20;
  * the death of this process. The file is also synced once per second, off the event loop, so that they survive a crash
  * of the machine. Throws a {@link UsageError} if the file already exists.
  */
-export function openRecorder(folder: string, time: Time): Recorder {
+export function openRecorder(folder: string, time: Time, mask = new HistoryMask()): Recorder {
   const path = join(folder, 'history.jsonl');
   const fd = createHistory(path);
   let buffered = '';
@@ -124,7 +125,7 @@ export function openRecorder(folder: string, time: Time): Recorder {
   const syncTimer = setInterval(sync, syncMs).unref();
 
   return {
-    ...eventWriter(time, append),
+    ...eventWriter(time, mask, append),
     close: () => {
       if (closed) return;
       closed = true;
@@ -145,7 +146,10 @@ export function openRecorder(folder: string, time: Time): Recorder {
 /**
  * Returns a recorder that keeps the history in memory. It is used for simulations that have no directory, and in tests.
  */
-export function memoryRecorder(time: Time): Recorder & {
+export function memoryRecorder(
+  time: Time,
+  mask = new HistoryMask(),
+): Recorder & {
   /** Returns the history so far, in the format of `history.jsonl`. */
   text(): string;
   bytes(): Buffer;
@@ -153,7 +157,7 @@ export function memoryRecorder(time: Time): Recorder & {
   const lines = new BufferedLines();
   const bytes = (): Buffer => Buffer.concat(lines.parts());
   return {
-    ...eventWriter(time, (line) => lines.add(line)),
+    ...eventWriter(time, mask, (line) => lines.add(line)),
     close: () => {},
     text: () => String(bytes()),
     bytes,
@@ -170,6 +174,7 @@ export function memoryRecorder(time: Time): Recorder & {
 export function openSimulationRecorder(
   folder: string,
   time: Time,
+  mask = new HistoryMask(),
 ): Recorder & {
   /** Writes all events recorded so far. Returns true if the file now contains all of them. */
   flush(): boolean;
@@ -216,7 +221,7 @@ export function openSimulationRecorder(
     if ((sinceFlush += line.length) >= simulationFlushLength) flush();
   };
   return {
-    ...eventWriter(time, append),
+    ...eventWriter(time, mask, append),
     flush,
     close: () => {
       if (!flush()) throw failure as EnvironmentError;
@@ -231,27 +236,32 @@ export function openSimulationRecorder(
 
 /**
  * Implements the recording methods that all recorders share. They assign an index and a timestamp to each event, and
- * pass its line to `append`.
+ * pass its line to `append`, with secrets masked.
  */
-function eventWriter(time: Time, append: (line: string, now: number) => void): Omit<Recorder, 'close'> {
+function eventWriter(
+  time: Time,
+  mask: HistoryMask,
+  append: (line: string, now: number) => void,
+): Omit<Recorder, 'close'> {
   let next = 0;
   const annotations: Annotation[] = [];
   return {
     annotations,
     invoke: (process, node, f, key, value, session) => {
       const now = time.now();
-      append(invokeLine(next, now, process, node, f, key, jsonOf(value), session), now);
+      append(invokeLine(next, now, process, node, f, mask.key(key), mask.value(jsonOf(value)), session), now);
       return next++;
     },
     end: (process, type, f, key, value, error, node, session, forms) => {
       const now = time.now();
-      const json = type === 'ok' ? jsonOf(value) : '';
-      append(endLine(next, now, process, type, f, key, json, error, node, session, forms), now);
+      const json = type === 'ok' ? mask.value(jsonOf(value)) : '';
+      const why = error === undefined ? undefined : mask.error(error);
+      append(endLine(next, now, process, type, f, mask.key(key), json, why, node, session, forms), now);
       return next++;
     },
     annotate: (...[name, what, extra]) => {
       const annotation = { index: next, time: time.now(), type: 'mark', name, what, ...extra } as Annotation;
-      append(`${JSON.stringify(annotation)}\n`, annotation.time);
+      append(`${mask.annotation(annotation)}\n`, annotation.time);
       annotations.push(annotation);
       return next++;
     },

@@ -1,6 +1,7 @@
 import { closeSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Time } from '../time.ts';
+import { maskedJson } from '../support/secrets.ts';
 
 /** Writes an entry to `run.log`, which documents the actions of the harness. */
 export type Log = (line: Readonly<Record<string, unknown>>) => void;
@@ -21,7 +22,7 @@ export function openRunLog(folder: string, time: Time): Disposable & { readonly 
     log: (line) => {
       if (fd === undefined) return;
       try {
-        writeSync(fd, `${JSON.stringify({ time: time.now(), ...line })}\n`);
+        writeSync(fd, `${maskedJson(JSON.stringify({ time: time.now(), ...line }))}\n`);
       } catch {
         closeSync(fd);
         fd = undefined;

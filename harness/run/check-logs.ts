@@ -10,6 +10,7 @@ import { eventIn, judgeEvents } from '../judge/judge-trace.ts';
 import type { PreparedTest } from '../plan/prepare.ts';
 import { checkPrintedReports } from './printed-reports.ts';
 import { rarePathsOf, recordRarePaths } from './rare-paths.ts';
+import { maskedJson } from '../support/secrets.ts';
 
 const TOO_LONG =
   'a log is too long to be read in full; shorten the run, or raise LABRYS_MAX_LOG to at most 60MB';
@@ -78,7 +79,7 @@ export async function checkLogs(prepared: PreparedTest, folder: string, recorder
     try {
       writeFileSync(
         join(folder, 'trace.jsonl'),
-        events.map((event) => `${JSON.stringify(event)}\n`).join(''),
+        events.map((event) => `${maskedJson(JSON.stringify(event))}\n`).join(''),
       );
     } catch (error) {
       // If the disk is full, continue without trace.jsonl, so that a violation can still be recorded.

@@ -18,6 +18,7 @@ import { runPart } from './swarm-part.ts';
 import { testSystem } from './test-system.ts';
 import { hasCrashed, ThreadPolicy } from './thread-policy.ts';
 import { tryOne } from './try-one.ts';
+import { knownSecrets, masked } from '../support/secrets.ts';
 
 const print = (): void => {};
 /**
@@ -60,7 +61,7 @@ const functions: ChildFunctions = {
         test,
         {
           print,
-          onStart: ({ run }) => void parent.$callOptional('onStart', run),
+          onStart: ({ run }) => void parent.$callOptional('onStart', run, knownSecrets()),
           onVerdict: ({ result: { verdict } }) => {
             // Ignore errors from this call, because the parent may have been killed.
             if (verdict === 'violation') parent.$callOptional('onViolation').catch(() => {});
@@ -81,7 +82,7 @@ const functions: ChildFunctions = {
       // Ignore errors from these calls, because the parent may have been killed.
       const tell = (sent: Promise<unknown>): void => void sent.catch(() => {});
       const observer: Observer = {
-        print: (line) => tell(parent.print(line)),
+        print: (line) => tell(parent.print(masked(line))),
         update: (now) => tell(parent.update(now)),
         onVerdict: (run) => tell(parent.onVerdict(run)),
       };
@@ -161,9 +162,13 @@ function forward(server: Server, address: string): void {
  */
 function failureOf(error: unknown): Failure {
   if (error instanceof LabrysError)
-    return { message: error.message, hint: error.hint, isUsageError: error instanceof UsageError };
+    return {
+      message: masked(error.message),
+      hint: error.hint && masked(error.hint),
+      isUsageError: error instanceof UsageError,
+    };
   const isUsers = locationOf(error) !== undefined;
   const stack = error instanceof Error ? error.stack : undefined;
-  const hint = isUsers ? undefined : `This is a bug in Labrys; please report it: ${stack}`;
-  return { message: locatedMessage(error), hint, isUsageError: isUsers };
+  const hint = isUsers ? undefined : `This is a bug in Labrys; please report it: ${masked(String(stack))}`;
+  return { message: masked(locatedMessage(error)), hint, isUsageError: isUsers };
 }

@@ -42,8 +42,11 @@ export interface ChildFunctions {
 export interface ParentFunctions extends Required<Pick<Observer, 'print' | 'update' | 'onVerdict'>> {
   /** Runs an installer for the child, whose namespaces have no access to the network. See {@link installVersions}. */
   install(version: string, command: readonly string[]): Promise<void>;
-  /** Called when the test has created a directory with this name in its `results` directory. */
-  onStart(run: string): void;
+  /**
+   * Called when the test has created a directory with this name in its `results` directory. If the child is killed, the
+   * parent needs the test's secrets in order to mask the nodes' logs.
+   */
+  onStart(run: string, secrets: readonly string[]): void;
   /** Called when the test has recorded a violation, before it removes its cluster and writes its report. */
   onViolation(): void;
   /** Called when all nodes are ready. The load begins once the returned promise resolves. */

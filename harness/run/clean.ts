@@ -6,6 +6,7 @@ import type { Leftover } from '../runtime.ts';
 import { readConfig } from '../plan/load-config.ts';
 import { allMaintenance } from '../plan/select-runtime.ts';
 import type { Config } from '../config.ts';
+import { maskNodeFiles } from '../record/mask-files.ts';
 
 export interface CleanOptions {
   /** Whether to also stop and remove runs that are in progress. */
@@ -45,13 +46,16 @@ export async function removeLeftovers(
       failed.push(`${leftover.what}: ${(error as Error).message}`);
     }
   }
-  // A run normally shortens its logs when it ends, so do that now for runs that were killed.
-  for (const name of new Set(selected.map((leftover) => leftover.run).filter(isFolderName)))
+  // A run normally shortens and masks its logs when it ends, so do that now for runs that were killed.
+  for (const name of new Set(selected.map((leftover) => leftover.run).filter(isFolderName))) {
+    const folder = join(options.results ?? 'results', name);
+    failed.push(...maskNodeFiles(folder));
     try {
-      shortenLogs(join(options.results ?? 'results', name));
+      shortenLogs(folder);
     } catch (error) {
       failed.push(`the middle of the logs of ${name}: ${(error as Error).message}`);
     }
+  }
   return {
     removed,
     failed,

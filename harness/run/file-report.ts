@@ -7,10 +7,12 @@ import { runId } from '../plan/run-id.ts';
 import { reportPage } from '../report/page.ts';
 import { versionOf } from '../support/version.ts';
 import { knownAnnotation } from '../record/annotations.ts';
+import { maskedCopy } from '../support/secrets.ts';
 
 /**
  * Writes the HTML report for a history file into a new directory in `results`, and returns the report's path. The page
- * is the same as for a run, but the directory contains no other files, so it does not count as a run.
+ * is the same as for a run, but the directory contains no other files, so it does not count as a run. Secrets are
+ * masked in `history` itself.
  */
 export function writeFileReport(
   { report, history, marks }: FileResult,
@@ -21,7 +23,10 @@ export function writeFileReport(
   }: { readonly results: string; readonly command: string; readonly checkMs: number },
 ): string {
   const { file, model, format } = report;
-  const annotations = marks.map(knownAnnotation);
+  const annotations = marks.map((mark) => knownAnnotation(maskedCopy(mark)));
+  // The history has been checked, and is too large to copy.
+  for (const table of [history.errors, history.keys, history.values] as unknown[][])
+    for (const [i, value] of table.entries()) table[i] = maskedCopy(value);
   const hasTimes = history.length > 0 && history.callTime.every(Number.isFinite);
   const run = runId(new Date(), basename(file), model, 0).replace(/-0$/, '');
   const plan: Plan = {
@@ -46,7 +51,7 @@ export function writeFileReport(
   };
   const result = resultOfFile({
     run,
-    verdict: report,
+    verdict: maskedCopy(report),
     annotations,
     ...(hasTimes && { history }),
     recheck: command,

@@ -2,7 +2,7 @@
 import { rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { writeResult } from '../record/result-file.ts';
-import { recordVersions, writePlan } from '../record/plan-file.ts';
+import { maskedPlan, recordVersions, writePlan } from '../record/plan-file.ts';
 import type { Plan } from '../record/plan.ts';
 import type { OpenTest } from '../plan/prepare.ts';
 import { logLimit, shortenLogs } from '../provision/log-limit.ts';
@@ -19,6 +19,8 @@ import { writeFailure } from '../support/inspect-error.ts';
 import { removeMessagesIfFull } from '../record/full-disk.ts';
 import { openRecording, type Print, type Store } from './store.ts';
 import type { ReadHistory } from '../record/annotations.ts';
+import { HistoryMask } from '../record/history-mask.ts';
+import { maskNodeFiles } from '../record/mask-files.ts';
 
 /**
  * Creates a run's directory in `results`, and writes the plan to it. Each step of the run saves its files there, so
@@ -33,8 +35,19 @@ export function folderStore(prepared: OpenTest, results: string, print: Print, b
   const { folder, plan: written } = writePlan(results, prepared.plan);
   let plan = written;
   const runLog = openRunLog(folder, time);
-  const simulated = prepared.runtime.traits.hasVirtualTime ? openSimulationRecorder(folder, time) : undefined;
+  const mask = new HistoryMask(plan.requires.expectedErrors);
+  const simulated = prepared.runtime.traits.hasVirtualTime
+    ? openSimulationRecorder(folder, time, mask)
+    : undefined;
   const files = new ResultFiles(folder, print);
+  // The nodes' files are masked exactly once, however the run ends.
+  const unmasked = new DisposableStack();
+  const maskFiles = (): void => unmasked.dispose();
+  process.on('exit', maskFiles);
+  unmasked.defer(() => {
+    process.off('exit', maskFiles);
+    for (const problem of maskNodeFiles(folder)) print(problem);
+  });
   return {
     get plan() {
       return plan;
@@ -60,9 +73,13 @@ export function folderStore(prepared: OpenTest, results: string, print: Print, b
       } catch (error) {
         print(`The nodes’ logs could not be shortened: ${(error as Error).message}`);
       }
+      maskFiles();
       await files.report(plan, result, read);
     },
-    [Symbol.asyncDispose]: async () => runLog[Symbol.dispose](),
+    async [Symbol.asyncDispose]() {
+      runLog[Symbol.dispose]();
+      maskFiles();
+    },
   };
 }
 
@@ -131,7 +148,10 @@ export class ResultFiles {
     const folder = this.#folder;
     try {
       if (!plan.unconfirmed)
-        await replaceFile(join(folder, 'junit.xml'), junitXml([caseOfRun({ plan, result }, folder)]));
+        await replaceFile(
+          join(folder, 'junit.xml'),
+          junitXml([caseOfRun({ plan: maskedPlan(plan), result }, folder)]),
+        );
       await renderRun(folder, read);
     } catch (error) {
       this.#print(`The report could not be written: ${(error as Error).message}`);

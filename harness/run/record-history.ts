@@ -25,6 +25,7 @@ import { memoryStore, type Print, type Recording, type Store } from './store.ts'
 import { UnhandledErrors } from './unhandled-errors.ts';
 import { rarePathsOf, takenPaths } from './rare-paths.ts';
 import { watchHistory, type HistoryWatch } from './watch-history.ts';
+import { addRecipe } from '../support/secrets.ts';
 
 /** The callbacks that keep the caller of a run informed while the history is being recorded. */
 export interface LoadObserver {
@@ -238,7 +239,7 @@ function provision(prepared: OpenTest, folder: string, log: Log, signal: AbortSi
       nodes: plan.nodes,
       ports: system.ports,
       failingDisks: needFailingDisks(faults.values()),
-      recipe: (self, members) => system.recipe(self, members, settings),
+      recipe: (self, members) => addRecipe(system.recipe(self, members, settings)),
       upgrade,
       initialCopies,
       log,

@@ -14,6 +14,7 @@ import { type RawLogs, readLogLines } from '../report/nodes/logs.ts';
 import type { Time } from '../time.ts';
 import { needsLogs } from './check-logs.ts';
 import type { ReadHistory } from '../record/annotations.ts';
+import { HistoryMask } from '../record/history-mask.ts';
 
 export type Print = (line: string) => void;
 
@@ -65,7 +66,7 @@ export async function memoryStore(prepared: OpenTest, logFolder?: string): Promi
   const { plan, environment } = prepared;
   const isTemporary = logFolder === undefined && needsLogs(prepared);
   const temporary = isTemporary ? await registerRun({ run: plan.run, folders: [] }) : undefined;
-  const recorder = memoryRecorder(environment.time);
+  const recorder = memoryRecorder(environment.time, new HistoryMask(plan.requires.expectedErrors));
   return {
     plan,
     folder: undefined,
@@ -85,7 +86,8 @@ export async function memoryStore(prepared: OpenTest, logFolder?: string): Promi
 /** Opens the files in which a run with real nodes is recorded. */
 export function openRecording(folder: string, plan: Plan, time: Time): Recording {
   using opened = new DisposableStack();
-  const recorder = opened.adopt(openRecorder(folder, time), (one) => one.close());
+  const mask = new HistoryMask(plan.requires.expectedErrors);
+  const recorder = opened.adopt(openRecorder(folder, time, mask), (one) => one.close());
   const messageLog = opened.use(openMessageLog(folder));
   opened.use(followLogs(folder, plan.nodes, time));
   const journal = opened.use(openHealJournal(folder));

@@ -80,6 +80,23 @@ export const soundsLikeLocalFailure = (message: string): boolean =>
     message.slice(0, MAX_SEARCHED),
   );
 
+/** Summarizes what the functions above find in a message. Masking a secret must not change this summary. */
+export const wordingOf = (message: string): string =>
+  [
+    isNoAnswer,
+    soundsLikeDamage,
+    soundsLikeRateLimit,
+    soundsLikeComeBackLater,
+    soundsLikeRecovery,
+    soundsLikeLock,
+    soundsLikeMissing,
+    soundsLikeDuplicate,
+    soundsLikeTooLate,
+    soundsLikeLocalFailure,
+  ]
+    .map((test) => test(message))
+    .join();
+
 /** Returns the first passage that speaks of damaged data in a long text, such as an error page or a stack trace. */
 export function passageAboutDamage(text: string): string | undefined {
   const passage = text.match(/[^<>\n]{1,1000}/g)?.find(soundsLikeDamage);

@@ -1,13 +1,27 @@
-/** Handles all output of the `labrys` command. Results go to stdout, and progress and errors go to stderr. */
+/** Handles all output of the `labrys` command. Results go to stdout, and progress and errors go to stderr. Secrets are masked in both. */
 import { Console } from 'node:console';
 import { syncBuiltinESMExports } from 'node:module';
 import { Writable } from 'node:stream';
+import { masked, maskedJson } from './secrets.ts';
 
 /** Writes text to stdout. With `--json`, the text is a single JSON object. */
-export const printOut = (text: string): void => void process.stdout.write(withoutCommands(text));
+export const printOut = (text: string): void =>
+  void process.stdout.write(withoutCommands(maskedOutput(text)));
 
 /** Writes text to stderr. */
-export const printError = (text: string): void => void process.stderr.write(withoutCommands(text));
+export const printError = (text: string): void => void process.stderr.write(withoutCommands(masked(text)));
+
+/** Masks the secrets in a result. If the result is JSON, it stays valid, and its verdict stays readable. */
+function maskedOutput(text: string): string {
+  const asProse = masked(text);
+  if (!/^[[{]/.test(text)) return asProse;
+  try {
+    JSON.parse(text);
+    return maskedJson(text);
+  } catch {
+    return asProse;
+  }
+}
 
 /**
  * Redirects `console` to stderr in this thread, so that a user's file can call `console.log` while stdout still

@@ -14,6 +14,7 @@ import { timeOf } from '../../simulation/time.ts';
 import { Timeline } from '../../simulation/timeline.ts';
 import type { NetworkConditions } from '../../simulation/conditions.ts';
 import { World, type SimulatedLogLine } from './world.ts';
+import { maskedJson } from '../../support/secrets.ts';
 
 /**
  * Creates a runtime whose nodes run under virtual time. To the driver, the clients and the faults, it offers the same
@@ -131,8 +132,9 @@ function nodeOf(machine: SimulatedMachine, world: World, spec: ClusterSpec): Nod
 function writeLogs(world: World, folder: string): void {
   if (world.messageLog === undefined) return;
   for (const [id, lines] of world.nodeLogs) writeLines(folder, id, lines);
+  const messages = maskedJson(world.messageLog.toJsonLines());
   // Even the fastest compression level shrinks the file to a fifth of its size.
-  writeFileSync(join(folder, 'messages.jsonl.gz'), gzipSync(world.messageLog.toJsonLines(), { level: 1 }));
+  writeFileSync(join(folder, 'messages.jsonl.gz'), gzipSync(messages, { level: 1 }));
 }
 
 function writeLines(folder: string, id: string, lines: readonly SimulatedLogLine[]): void {

@@ -17,6 +17,7 @@ import { codeBlock, headlineOf, isUrl, messagesOf, reportInMarkdown, TITLES } fr
 import { aboutTests, noticesOf, unsentOf, type Addresses, type Notice } from './notices.ts';
 import { redacted, SECRETS, type EnvironmentVariables, type Send } from './services.ts';
 import { slack } from './slack.ts';
+import { addSecrets } from '../../support/secrets.ts';
 
 export interface NotifyOptions {
   /** The names of the services to notify, such as `github` and `slack`. */
@@ -100,7 +101,8 @@ export async function withNotifications<Result>(
       if (unsent.length > 0 && changed.has(line.run)) amend?.({ ...line, unsent });
     return failed.length === 0;
   };
-  // Keep the tests from inheriting the secrets, because a node may write its environment to its log.
+  // Keep the tests from inheriting the secrets, because no client or script needs them.
+  addSecrets(Object.values(secrets));
   for (const name of Object.keys(secrets)) delete process.env[name];
   try {
     addresses = { ...addresses, owners: (await readConfig(options.config)).owners ?? {} };

@@ -1,5 +1,5 @@
 import { UsageError } from '../../errors.ts';
-import { parseTest, type Test } from '../../plan/command-line.ts';
+import { parseTest, recordedCommand, type Test } from '../../plan/command-line.ts';
 import { isPath } from '../../plan/plugins.ts';
 import { isSwarm } from '../../plan/parse.ts';
 import { installVersions } from '../../plan/install-version.ts';
@@ -7,6 +7,7 @@ import { prepare } from '../../plan/prepare.ts';
 import type { TestOptions } from '../../plan/test-options.ts';
 import { argumentsOf, quoted } from '../../support/shell-words.ts';
 import { asOneLine } from './run-guarded.ts';
+import { addSettings } from '../../support/secrets.ts';
 
 type ConfigOptions = Pick<TestOptions, 'config' | 'known'>;
 
@@ -31,8 +32,12 @@ export async function readTests(
     const [system = '', ...options] = argumentsOf(line);
     // Put the default first, because the last value of an option wins.
     const words = [system, ...(deadline === undefined ? [] : ['--deadline', deadline]), ...options];
-    const test = ['npx', 'labrys', 'test', ...words].map(quoted).join(' ');
-    if (!tests.has(test)) tests.set(test, { test, ...(await readTest(words, { config, known })) });
+    // Look for secrets before parsing, because an invalid command line is recorded too.
+    for (const word of options) addSettings(word);
+    const id = words.map(quoted).join(' ');
+    if (tests.has(id)) continue;
+    const read = await readTest(words, { config, known });
+    tests.set(id, { test: recordedCommand(['npx', 'labrys', 'test', ...words]), ...read });
   }
   return [...tests.values()];
 }

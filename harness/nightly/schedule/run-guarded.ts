@@ -16,6 +16,8 @@ import { readVerdict } from '../../report/run-files.ts';
 import { isPartialResult } from '../../report/trend/trend.ts';
 import type { Interrupts } from '../../support/interrupt.ts';
 import { removeMessagesIfFull } from '../../record/full-disk.ts';
+import { addSecrets, masked } from '../../support/secrets.ts';
+import { maskNodeFiles } from '../../record/mask-files.ts';
 
 export interface TestRequest extends Test, Pick<RealSwarmOptions, 'processors' | 'reported' | 'keepsGoing'> {
   readonly results: string;
@@ -66,7 +68,10 @@ export async function runGuarded({
       runtime: options.runtime,
       interrupts,
       onViolation,
-      onStart: (name) => (run = name),
+      onStart: (name, secrets) => {
+        run = name;
+        addSecrets(secrets);
+      },
     });
     const { result, isCutShort } = await child.call.test({
       system,
@@ -86,6 +91,7 @@ export async function runGuarded({
     const folder = join(results, run);
     removeMessagesIfFull(folder);
     await removeLeftovers(run, { results, config: options.config });
+    maskNodeFiles(folder);
     const recorded = isKilled ? await recordedResult(folder) : undefined;
     if (recorded !== undefined) return recorded;
     // Do not check the history of a killed run that is marked as unconfirmed. Such a run reused threads from earlier
@@ -157,6 +163,6 @@ async function checkHistory(
   return (await child.call.check({ folder, workload })).result;
 }
 
-/** Joins an error's message and hint into one line, such as `no bug called "typo". Available: stale-read`. */
+/** Masks an error's message and hint, and joins them into one line, such as `no bug called "typo". Available: stale-read`. */
 export const asOneLine = (message: string, hint: string | undefined): string =>
-  (hint === undefined ? message : `${message}. ${hint}`).replaceAll(/\s*\n\s*/g, ' ');
+  masked(hint === undefined ? message : `${message}. ${hint}`).replaceAll(/\s*\n\s*/g, ' ');

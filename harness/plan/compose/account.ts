@@ -11,19 +11,26 @@ const REFUSED =
 /** How long a server may take to create its accounts after it has started. */
 const ACCOUNT_MS = 15_000;
 
+/** Returns the contents of a secret of a compose file, or undefined if it is not a file that this user can read. */
+export function secretFileOf({ secrets = {} }: Model, name: string): string | undefined {
+  const file = unescaped(secrets[name]?.file ?? '');
+  try {
+    return statSync(file).isFile() ? readFileSync(file, 'utf8').trimEnd() : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 /**
  * Returns the environment variables and the command of a service. If a variable `X_FILE` names a secret, `X` is set to
  * that secret, as it is in the official images.
  */
-export function settingsOf({ secrets = {} }: Model, service: ComposeService) {
+export function settingsOf(model: Model, service: ComposeService) {
   const { environment = {}, command, entrypoint } = service;
   const secretAt = (path: string): string | undefined => {
     const { source = '' } =
       service.secrets?.find((one) => posix.resolve('/run/secrets', one.target ?? one.source) === path) ?? {};
-    const file = unescaped(secrets[source]?.file ?? '');
-    return statSync(file, { throwIfNoEntry: false })?.isFile()
-      ? readFileSync(file, 'utf8').trimEnd()
-      : undefined;
+    return secretFileOf(model, source);
   };
   const env: Record<string, string> = {};
   for (const [name, value] of Object.entries(environment)) {

@@ -4,23 +4,19 @@
  */
 import { UsageError } from '../../errors.ts';
 import { dotEnvOf, readTemplate, type Model } from '../../provision/docker/compose/model.ts';
+import { secretFileOf, settingsOf } from './account.ts';
 import type { Pairs } from '../test-options.ts';
+import {
+  addOptions,
+  addPublicNames,
+  addSecrets,
+  addSettings,
+  addVariables,
+  isSecret,
+  OF_MACHINE,
+  SECRET_NAME,
+} from '../../support/secrets.ts';
 
-/**
- * Matches variables that describe this machine. They are not recorded, because they must be allowed to differ on
- * another machine.
- */
-const OF_MACHINE = /^(HOME|PWD|PATH|USER|UID|GID|TMPDIR|HOSTNAME|COMPOSE_PROJECT_NAME)$/;
-const SECRET_NAME =
-  /pass|pwd|(^|_)pw($|_)|secret|token|credential|private|auth|key($|[_.-])|salt|pepper|cookie|licen[sc]e|dsn|webhook/i;
-/**
- * Matches values that look like secrets, such as credentials in a URL or a connection string, a key in PEM format, or a
- * long random string.
- */
-const SECRET_VALUE =
-  /:\/\/[^/\s]*@|:\S+@|(pass\w*|pwd|secret|token|key|auth|sig)[=: ]\s*\S|-----BEGIN|(?=[\w+]*\d)(?=[\w+]*[a-z])[\w+]{20}/i;
-/** Matches on/off values, which are never secrets, even in a variable such as `ALLOW_EMPTY_PASSWORD=yes`. */
-const SWITCH = /^(yes|no|true|false|on|off|0|1|)$/i;
 /**
  * Matches a variable reference (`$NAME` or `${NAME`), and captures the word that precedes it. `$$` is an escaped dollar
  * sign.
@@ -65,15 +61,13 @@ export function divideVariables(
     return value === undefined ? [] : [[name, value] as const];
   });
   const evident = set.filter(
-    ([name, value]) =>
-      declared.includes(name) ||
-      (!SWITCH.test(value) && (used.get(name) || SECRET_NAME.test(name) || SECRET_VALUE.test(value))),
+    ([name, value]) => declared.includes(name) || isSecret(name, value, used.get(name)),
   );
-  const isSecret = ([name, value]: readonly [string, string]): boolean =>
+  const hasSecret = ([name, value]: readonly [string, string]): boolean =>
     evident.some(([other, secret]) => other === name || (secret.length > 3 && value.includes(secret)));
   return {
-    values: Object.fromEntries(set.filter((one) => !isSecret(one))),
-    secrets: set.filter(isSecret).map(([name]) => name),
+    values: Object.fromEntries(set.filter((one) => !hasSecret(one))),
+    secrets: set.filter(hasSecret).map(([name]) => name),
   };
 }
 
@@ -102,11 +96,10 @@ export async function readWithVariables({
   read,
 }: Request): Promise<Variables & { readonly model: Model }> {
   const options = Object.fromEntries(Object.entries(given).map(([name, value]) => [name, String(value)]));
-  const [model, template, dotEnv] = await Promise.all([
-    read(options),
-    readTemplate(file, profiles),
-    dotEnvOf(file),
-  ]);
+  const dotEnv = await dotEnvOf(file);
+  // Compose may quote a value from `.env` in an error message.
+  addVariables(dotEnv);
+  const [model, template] = await Promise.all([read(options), readTemplate(file, profiles)]);
   const environment = { ...dotEnv, ...process.env, ...options };
   const used = new Map([['COMPOSE_PROFILES', false], ...referencesIn(template)]);
   // `environment: [NAME]` passes a variable through without a dollar sign, and build arguments can do the same.
@@ -124,6 +117,8 @@ export async function readWithVariables({
       },
     );
   const variables = divideVariables(used, environment, declared);
+  addSecrets(variables.secrets.map((name) => environment[name]));
+  addSecretsOf(model);
   const exposed = variables.secrets.find((name) => Object.hasOwn(options, name));
   if (exposed !== undefined)
     throw new UsageError(
@@ -133,4 +128,16 @@ export async function readWithVariables({
       },
     );
   return { model, ...variables };
+}
+
+/** Makes the secrets known that a compose file contains itself, or that it reads from other files. */
+function addSecretsOf(model: Model): void {
+  addPublicNames(Object.keys(model.services));
+  addSecrets(Object.keys(model.secrets ?? {}).map((name) => secretFileOf(model, name)));
+  for (const service of Object.values(model.services)) {
+    const { env, command } = settingsOf(model, service);
+    addVariables(env);
+    addSettings(command.join(' '));
+    addOptions(service.build?.['args'] as Record<string, unknown> | undefined);
+  }
 }

@@ -3,6 +3,7 @@ import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { escapeControls } from 'knossos-js/results';
 import { requireRegularFiles } from '../../support/regular-files.ts';
+import { masked } from '../../support/secrets.ts';
 
 /** A line of a node's log. */
 export interface LogEntry {
@@ -40,7 +41,11 @@ const LONGEST = 300;
  */
 export async function readNodeLogs(folder: string, nodes: readonly string[]): Promise<readonly LogEntry[]> {
   const { lines } = await readLogLines(folder, nodes);
-  return lines.map(({ node, at, text }) => ({ node, at, text: formatLine(text.slice(0, 4 * LONGEST)) }));
+  return lines.map(({ node, at, text }) => ({
+    node,
+    at,
+    text: formatLine(masked(text).slice(0, 4 * LONGEST)),
+  }));
 }
 
 /** Like {@link readNodeLogs}, but returns the lines exactly as they were written. */

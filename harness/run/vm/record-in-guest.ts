@@ -17,6 +17,7 @@ import { writePart } from './mirror.ts';
 import type { FilePart, GuestMessage } from './protocol.ts';
 import { startGuest } from './start-guest.ts';
 import { waitingFor } from '../../support/waiting.ts';
+import { maskedJson } from '../../support/secrets.ts';
 
 /**
  * Works like {@link recordHistory}, except that the nodes are gone when it returns. If the guest exits prematurely, the
@@ -193,7 +194,7 @@ class ArrivingHistory {
       truncateSync(this.#path, this.#length);
       appendFileSync(
         this.#path,
-        `${JSON.stringify({ index, time: this.now, type: 'mark', name, what, ...extra })}\n`,
+        `${maskedJson(JSON.stringify({ index, time: this.now, type: 'mark', name, what, ...extra }))}\n`,
       );
     } catch {
       // Ignore the error if the disk is full. The verdict will still say why the run ended.

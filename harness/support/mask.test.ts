@@ -1,0 +1,69 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { Mask } from './mask.ts';
+
+/** Secrets with quotes, backslashes, spaces and other characters that programs escape. */
+const secret = fc
+  .string({ unit: fc.constantFrom(...String.raw`aZ7"'\ /@%&+é$.(😀`), minLength: 3, maxLength: 20 })
+  .map((middle) => `q7${middle}Q`);
+const spellings = [
+  (text: string) => text,
+  (text: string) => JSON.stringify(text).slice(1, -1),
+  encodeURIComponent,
+];
+
+test('no spelling of a secret remains in a text, and masking it again changes nothing', () => {
+  const piece = fc.tuple(fc.string(), fc.nat(), fc.constantFrom(...spellings));
+  fc.assert(
+    fc.property(fc.array(secret, { minLength: 1, maxLength: 3 }), fc.array(piece), (secrets, pieces) => {
+      const mask = new Mask(secrets);
+      const text = pieces.map(([other, i, spell]) => other + spell(secrets[i % secrets.length]!)).join('');
+      const result = mask.text(text);
+      for (const one of secrets) for (const spell of spellings) expect(result).not.toContain(spell(one));
+      expect(mask.text(result)).toBe(result);
+    }),
+  );
+});
+
+test('JSON stays valid, and only the strings with a secret change', () => {
+  fc.assert(
+    fc.property(secret, fc.jsonValue(), (one, other) => {
+      const json = JSON.stringify({ other, [one]: [`a${one}b`, JSON.stringify(one), 12] }, null, 1);
+      const expected = JSON.stringify({ other, '[masked]': ['a[masked]b', '"[masked]"', 12] }, null, 1);
+      expect(new Mask([one]).json(json)).toBe(expected);
+    }),
+  );
+});
+
+test.for([
+  ['postgres://app:pw@db:5432/shop', 'postgres://app:[masked]@db:5432/shop'],
+  ['redis://:p@ss@cache', 'redis://:[masked]@cache'],
+  ['amqp://app:a/b+c@mq/x', 'amqp://app:[masked]@mq/x'],
+  ['amqp://a:one@mq1,amqp://a:two@mq2', 'amqp://a:[masked]@mq1,amqp://a:[masked]@mq2'],
+  [String.raw`"http:\/\/a:pw@h\/"`, String.raw`"http:\/\/a:[masked]@h\/"`],
+  ['jdbc:mysql://db/shop?user=a&password=pw&ssl=1', 'jdbc:mysql://db/shop?user=a&password=[masked]&ssl=1'],
+  ['cannot reach mysql://app:beginn…', 'cannot reach mysql://app:[masked]…'],
+  ['http://n1:8080/users/ada@example.com', undefined],
+  ['http://[::1]:80/@ada and ssh://ada@n1:22', undefined],
+  ['file:///app/node_modules/@scope/a.js:3:7', undefined],
+] as const)('the URL in %s', ([text, expected = text]) => {
+  expect(new Mask([]).text(text)).toBe(expected);
+});
+
+test.for([
+  ['1', 'PASSWORD=1', undefined],
+  ['read', 'a read of key 3', undefined],
+  ['read', 'PASSWORD=read', 'PASSWORD=[masked]'],
+  ['postgres', 'user "postgres", --password postgres', 'user "postgres", --password [masked]'],
+  ['my-node', 'my-node-1 has token: my-node', 'my-node-1 has token: [masked]'],
+  ['swordfish', 'swordfish, but not swordfishes', '[masked], but not swordfishes'],
+  ['made-up-token-1', 'it was cut: made-up-to…', 'it was cut: [masked]…'],
+  ['-----BEGIN X-----\nbWFkZS11cC1saW5lLTE\n-----END X-----', '> bWFkZS11cC1saW5lLTE', '> [masked]'],
+] as const)('the secret %j in %j', ([one, text, expected = text]) => {
+  expect(new Mask([one], ['my-node-1']).text(text)).toBe(expected);
+});
+
+test('a secret changes neither a verdict nor a number in JSON', () => {
+  const json = '{"verdict":"could-not-run","time":123456789012345,"f":"enqueue"}';
+  expect(new Mask(['could-not-run', '123456789012345', 'enqueue']).json(json)).toBe(json);
+});

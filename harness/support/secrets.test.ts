@@ -1,0 +1,41 @@
+import { readFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { INHERITED_VARIABLES } from './node-variables.ts';
+import { addOptions, addRecipe, addVariables, masked } from './secrets.ts';
+
+test('the secrets of variables, recipes and options are masked from then on', () => {
+  addVariables({
+    API_TOKEN: 'made-up-1',
+    DATABASE: 'postgres://app:made%2Dup-2@db',
+    SLASH_KEY: '/made-up-3',
+  });
+  addRecipe({
+    command: ['server', '--requirepass', 'made-up-4', '--admin-token=made-up-5'],
+    env: { CONNECTION: 'Server=db;Password=made-up-6;', SOURCE: 'app:made-up-7@tcp(db)/shop' },
+    files: { config: 'port 1\nrpc_secret = "made-up-8"\nmasterauth made-up-9\n' },
+  });
+  addOptions({ password: 'made-up-0' });
+  for (const i of [0, 1, 2, 4, 5, 6, 7, 8, 9]) expect(masked(`it is made-up-${i}`)).toBe('it is [masked]');
+  expect(masked('it is /made-up-3')).toBe('it is [masked]');
+});
+
+test('paths, commits and ordinary settings are not secrets', () => {
+  const variables = {
+    SSH_AUTH_SOCK: join(tmpdir(), 'agent.1'),
+    GITHUB_SHA: '0a1b2c3d4e5f60718293a4b5c6d7e8f901234567',
+    GIT_AUTHOR_NAME: 'Ada Lovelace',
+    LOG_LEVEL: 'very-verbose',
+  };
+  addVariables(variables);
+  addRecipe({ command: ['server', '--auth', 'scram-sha-256', '--no-password', '--listen-address'] });
+  addOptions({ 'key-type': 'big-integer', secrets: 'SOME_NAME' });
+  const text = `${Object.values(variables).join(' ')} scram-sha-256 --listen-address big-integer SOME_NAME`;
+  expect(masked(text)).toBe(text);
+});
+
+test('the documentation lists the variables that a node inherits', () => {
+  const page = readFileSync(join(import.meta.dirname, '../../docs/reference/secrets.md'), 'utf8');
+  expect(/^\| `local`.*$/m.exec(page)?.[0].match(/[A-Z_]{2,}/g)).toEqual(INHERITED_VARIABLES);
+});
