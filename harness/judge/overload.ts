@@ -55,8 +55,8 @@ export const describeOverload = ({ slowdown }: Overload): string =>
   `${OVERLOAD_WORDS} (its processes ran up to ${count(Math.round(slowdown))} times slower than usual)`;
 
 /**
- * Adds to the summary of a run without a verdict that the machine was overloaded, if that is the likely cause. It is if the
- * machine was slow for most of the load, or shortly before a crash, an unexplained error or the end of the run.
+ * Adds to the summary of a run that the machine was overloaded, if that is the likely cause of its result. It is if the
+ * machine was slow for most of the load, or shortly before a crash, an unexplained error or another failure.
  *
  * @param times the times of those crashes and errors, in nanoseconds
  */
@@ -67,8 +67,8 @@ export function withOverload<Summary extends Pick<Result, 'sentence' | 'statemen
 ): Summary {
   const { sentence, statement, reason } = summary;
   const overload = overloadIn(annotations, -Infinity, SUSPECT);
-  if (reason === undefined || overload === undefined) return summary;
-  const failures = annotationsNamed(annotations, 'failed').map(({ time }) => time);
+  if (overload === undefined) return summary;
+  const failures = annotationsNamed(annotations, 'failed', 'violation').map(({ time }) => time);
   const slow = annotationsNamed(annotations, 'busy').filter(
     ({ details }) => (details.slowdown ?? 1) >= SUSPECT,
   );
@@ -80,7 +80,7 @@ export function withOverload<Summary extends Pick<Result, 'sentence' | 'statemen
   return {
     ...summary,
     ...(!isNamed(sentence) && { sentence: `${sentence}${addition}`, statement: [...statement, addition] }),
-    ...(!isNamed(reason) && { reason: `${punctuateForeign(reason)}${addition}` }),
+    ...(reason !== undefined && !isNamed(reason) && { reason: `${punctuateForeign(reason)}${addition}` }),
   };
 }
 

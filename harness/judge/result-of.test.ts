@@ -109,6 +109,19 @@ test.each([
   expect([verdict, ...named]).toEqual(['could-not-run', isNamed, isNamed]);
 });
 
+test.each([
+  ['recovery', true],
+  ['reports of the nodes', false],
+])('a violation of the check “%s” on an overloaded machine names the overload: %s', (check, isNamed) => {
+  const { verdict, sentence } = judged({
+    annotations: [
+      [2, 'busy', '', { details: { since: 1e9, until: 2e9, slowdown: 8 } }],
+      [2, 'violation', 'it is broken', { details: { check } }],
+    ],
+  });
+  expect([verdict, sentence.includes('machine was overloaded')]).toEqual(['violation', isNamed]);
+});
+
 table('checks', [
   ['all hold', { checks: [{}, {}] }, 'pass'],
   ['one is violated', { checks: [{}, UNKNOWN, VIOLATED] }, 'violation'],

@@ -16,7 +16,7 @@ import type { Finding } from './finding.ts';
 import { runsCommands, type JudgedProperties } from './properties.ts';
 import { summarize } from './sentence.ts';
 import type { CutShort, HistoryStatistics } from './statistics.ts';
-import { symptomsOf, type Events } from './symptoms.ts';
+import { RECOVERY, symptomsOf, type Events } from './symptoms.ts';
 import type { Checked } from './checked.ts';
 
 /** The input for {@link resultOf}. */
@@ -90,6 +90,9 @@ export function resultOf(judged: ResultInput): Result {
     extents: violated?.verdict.extents ?? [],
     violation: shown,
   });
+  // Of all violations, only a failure to recover in time can be the machine's fault.
+  const dependsOnSpeed =
+    verdict !== 'pass' && verdicts.every(({ valid, checker }) => valid !== false || checker === RECOVERY);
   const failureTimes = required.flatMap(({ enough, cases = [] }) =>
     enough ? [] : cases.map(({ to }) => to),
   );
@@ -105,7 +108,7 @@ export function resultOf(judged: ResultInput): Result {
         'Not yet confirmed: the programs ran in threads that earlier tests had used. This ' +
         'result counts only if a run in fresh threads produces the same history.',
     }),
-    ...withOverload(summary, judged.events.annotations, failureTimes),
+    ...(dependsOnSpeed ? withOverload(summary, judged.events.annotations, failureTimes) : summary),
     ...(verdict === 'undecided' && hasBadNews && { hasBadNews }),
     ...(verdict !== 'pass' && {
       symptoms: symptomsOf(

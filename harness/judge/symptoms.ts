@@ -108,8 +108,8 @@ function occurrencesIn({ checks, suspicious, findings, cutShort }: Outcome, even
   ];
 }
 
-/** The check that reports a node that did not become ready again, which also ends the run. */
-const RECOVERY = 'recovery';
+/** The check that reports a failure to recover. If a node did not become ready again, that also ends the run. */
+export const RECOVERY = 'recovery';
 
 const withoutVerdict = (what: string, text: string, periods: readonly Period[] = []): Occurrence => ({
   name: `${NO_VERDICT}/${what}`,
