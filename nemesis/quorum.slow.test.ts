@@ -11,6 +11,7 @@ import { memoryTestbed } from './testing/memory-testbed.ts';
 import { resourceStarved } from './testing/resource-starved.ts';
 import { wrongClocks } from './testing/wrong-clocks.ts';
 import { allLinks, sameLink } from './shared/shapes.ts';
+import { onFixedSeed } from '../checkers/src/linearizable/testing/reference-comparison.ts';
 
 /**
  * Returns whether some node can reach a majority of the cluster. It uses brute force, trying every majority and every
@@ -150,8 +151,10 @@ test('with quorum `never`, concurrent faults always leave a majority', async () 
       },
     ),
   );
-  // Make sure that the property is not trivially true: faults did overlap, and with quorum `always` the same faults did
-  // break the majority.
-  expect(runs.overlapped).toBeGreaterThan(5);
-  expect(runs.lostOtherwise).toBeGreaterThan(5);
+  onFixedSeed(() => {
+    // Make sure that the property is not trivially true: faults did overlap, and with quorum `always` the same faults did
+    // break the majority.
+    expect(runs.overlapped).toBeGreaterThan(5);
+    expect(runs.lostOtherwise).toBeGreaterThan(5);
+  });
 });

@@ -7,6 +7,7 @@ import { expect, test } from 'vitest';
 import { checkers, tabulate, type Anomaly, type Checker, type History, type Operation } from 'knossos-js';
 import { print, withRegisterStates } from 'knossos-js/authoring';
 import { atomicCommit, consensus } from '../workloads/rules/index.ts';
+import { onFixedSeed } from '../checkers/src/linearizable/testing/reference-comparison.ts';
 
 interface Drawn {
   readonly f: string;
@@ -192,6 +193,8 @@ test.each(Object.entries(specifications))(
       }),
       { numRuns: 500 },
     );
-    expect(compared).toBeGreaterThan(20);
+    onFixedSeed(() => {
+      expect(compared).toBeGreaterThan(20);
+    });
   },
 );

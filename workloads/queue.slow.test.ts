@@ -5,6 +5,7 @@ import { seeded } from '../harness/random.ts';
 import { workloadConformance } from './testing/conformance.ts';
 import { simulate, type Reference } from './testing/simulate.ts';
 import queue, { type QueueOps } from './queue.ts';
+import { onFixedSeed } from '../checkers/src/linearizable/testing/reference-comparison.ts';
 
 /** Creates queues. With a flaw, they sometimes lose an element, return an element twice, or skip the first element. */
 function queues(flaw?: 'loses' | 'repeats' | 'overtakes', every = 50): Reference<QueueOps> {
@@ -70,5 +71,7 @@ test('the checker agrees with brute force, also with unknown outcomes', async ()
     }),
     { numRuns: 1500 },
   );
-  expect(answers).toEqual(new Set([true, false]));
+  onFixedSeed(() => {
+    expect(answers).toEqual(new Set([true, false]));
+  });
 });

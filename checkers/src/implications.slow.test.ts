@@ -6,7 +6,7 @@ import { registerHistory } from './testing/register-history.ts';
 import { fromSimulation, simulatedTransactions } from './testing/transaction-history.ts';
 import type { History, HistoryEvent } from './history.ts';
 import { linearizable } from './linearizable/linearizable.ts';
-import { unlimited, runs } from './linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs, unlimited } from './linearizable/testing/reference-comparison.ts';
 import { appendList, casRegister } from './linearizable/models/index.ts';
 import { anyHistory } from './history/table.ts';
 import { tabulate } from './history/tabulate.ts';
@@ -16,6 +16,7 @@ import { implies, LEVELS } from './transactions/levels.ts';
 import { transactionsOf } from './transactions/from-history.ts';
 import type { Transactions } from './transactions/columns.ts';
 import { GUARANTEES, checkSessions } from './sessions/sessions.ts';
+import { futureReads } from './sessions/future-reads.ts';
 import { checkCausal } from './causal/causal.ts';
 import { INFO, OK } from './history/outcome-codes.ts';
 import { checkSequential } from './sequential/sequential.ts';
@@ -74,14 +75,19 @@ const levelsOf = (levels: Readonly<Record<string, string>>): Answers =>
   );
 
 function answersOf(txns: Transactions): Answers {
+  // The checkers of the session models apply this rule before they call the functions below.
+  const isTimely = futureReads(txns).count === 0;
   return {
     ...levelsOf(checkRwRegister(txns).levels),
-    sequential: checkSequential(txns, unlimited()).valid,
+    sequential: isTimely && checkSequential(txns, unlimited()).valid,
     ...Object.fromEntries(
-      (['CCv', 'CM', 'CC'] as const).map((level) => [level, checkCausal(txns, { level }).valid]),
+      (['CCv', 'CM', 'CC'] as const).map((level) => [level, isTimely && checkCausal(txns, { level }).valid]),
     ),
     ...Object.fromEntries(
-      GUARANTEES.map((guarantee) => [guarantee, checkSessions(txns, { guarantees: [guarantee] }).valid]),
+      GUARANTEES.map((guarantee) => [
+        guarantee,
+        isTimely && checkSessions(txns, { guarantees: [guarantee] }).valid,
+      ]),
     ),
   };
 }
@@ -213,7 +219,9 @@ function listsOf(rows: ReturnType<typeof simulatedTransactions>): History {
 }
 
 test('the histories include valid and invalid ones for every model', () => {
-  expect(
-    Object.entries(answersByModel).filter(([, answers]) => !(answers.has(true) && answers.has(false))),
-  ).toEqual([]);
+  onFixedSeed(() => {
+    expect(
+      Object.entries(answersByModel).filter(([, answers]) => !(answers.has(true) && answers.has(false))),
+    ).toEqual([]);
+  });
 });

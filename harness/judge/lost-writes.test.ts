@@ -14,6 +14,7 @@ import { expect, test } from 'vitest';
 import { checkedOf } from './checked.ts';
 import { lostWrites } from './lost-writes.ts';
 import type { Annotation } from '../record/annotations.ts';
+import { onFixedSeed } from '../../checkers/src/linearizable/testing/reference-comparison.ts';
 
 interface Step {
   readonly f: 'read' | 'write' | 'cas' | 'refused cas';
@@ -254,5 +255,7 @@ test('a write is lost if and only if, in every order of the writes, all final re
     }),
     { numRuns: 1000 },
   );
-  expect(losses).toBeGreaterThan(0);
+  onFixedSeed(() => {
+    expect(losses).toBeGreaterThan(0);
+  });
 });

@@ -11,6 +11,7 @@ import { exitCodes } from '../record/exit-codes.ts';
 import type { Result } from '../record/result.ts';
 import { runTest } from './run-test.ts';
 import { searchSwarm } from './search.ts';
+import { onFixedSeed } from '../../checkers/src/linearizable/testing/reference-comparison.ts';
 
 /**
  * Strips the parts of a result that may differ between equivalent runs: the file names, the durations of the checks,
@@ -104,7 +105,9 @@ test(
         ],
       },
     );
-    expect([...verdicts]).toEqual(expect.arrayContaining(['pass', 'undecided', 'violation']));
+    onFixedSeed(() => {
+      expect([...verdicts]).toEqual(expect.arrayContaining(['pass', 'undecided', 'violation']));
+    });
   },
 );
 

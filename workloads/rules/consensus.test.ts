@@ -1,7 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Verdict, type History, type HistoryEvent, tabulate } from 'knossos-js';
-import { unlimited, runs } from '../../checkers/src/linearizable/testing/reference-comparison.ts';
+import {
+  onFixedSeed,
+  runs,
+  unlimited,
+} from '../../checkers/src/linearizable/testing/reference-comparison.ts';
 import { consensus } from './consensus.ts';
 
 /**
@@ -88,5 +92,7 @@ test('the verdict is false if and only if no single decision explains the histor
     ),
     { numRuns: runs(1000) },
   );
-  expect(answers.size).toBe(2);
+  onFixedSeed(() => {
+    expect(answers.size).toBe(2);
+  });
 });

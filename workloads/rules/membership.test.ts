@@ -1,7 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Verdict, type HistoryEvent, tabulate } from 'knossos-js';
-import { unlimited, runs } from '../../checkers/src/linearizable/testing/reference-comparison.ts';
+import {
+  onFixedSeed,
+  runs,
+  unlimited,
+} from '../../checkers/src/linearizable/testing/reference-comparison.ts';
 import { membership } from './membership.ts';
 
 /** An operation of the membership workload, with times in milliseconds. */
@@ -170,5 +174,7 @@ test('a view is a violation if and only if it is wrong for every possible timing
     }),
     { numRuns: runs(2000) },
   );
-  expect(answers).toEqual(new Set([true, false, 'unknown']));
+  onFixedSeed(() => {
+    expect(answers).toEqual(new Set([true, false, 'unknown']));
+  });
 });

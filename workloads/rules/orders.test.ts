@@ -1,7 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Verdict, type HistoryEvent, tabulate } from 'knossos-js';
-import { unlimited, runs } from '../../checkers/src/linearizable/testing/reference-comparison.ts';
+import {
+  onFixedSeed,
+  runs,
+  unlimited,
+} from '../../checkers/src/linearizable/testing/reference-comparison.ts';
 import { orders } from './orders.ts';
 
 /**
@@ -149,5 +153,7 @@ test('the verdict is false if and only if no course of events explains the histo
     ),
     { numRuns: Math.max(runs(1500), 450) },
   );
-  expect(Math.min(...answers)).toBeGreaterThan(10);
+  onFixedSeed(() => {
+    expect(Math.min(...answers)).toBeGreaterThan(10);
+  });
 });

@@ -6,6 +6,7 @@ import { loadWorkload, namesOfWorkloads } from '../../harness/plan/plugins.ts';
 import { UsageError } from '../../harness/errors.ts';
 import { seeded } from '../../harness/random.ts';
 import type { Source, Turn } from '../../harness/workload.ts';
+import { onFixedSeed } from '../../checkers/src/linearizable/testing/reference-comparison.ts';
 
 const workloads = await Promise.all(namesOfWorkloads().map((name) => loadWorkload(name)));
 const [counter, register] = [await loadWorkload('counter'), await loadWorkload('register')];
@@ -54,7 +55,9 @@ test('any value of any option is either rejected with a usage error, or generate
     }),
     { numRuns: 3000 },
   );
-  expect(Math.min(outcomes.refused, outcomes.accepted)).toBeGreaterThan(100);
+  onFixedSeed(() => {
+    expect(Math.min(outcomes.refused, outcomes.accepted)).toBeGreaterThan(100);
+  });
 });
 
 test('an error names every wrong option, its value and the possible ones', () => {

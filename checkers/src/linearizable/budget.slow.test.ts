@@ -7,7 +7,7 @@ import type { History, HistoryEvent } from '../history.ts';
 import type { Model } from '../model.ts';
 import { select } from '../history/table.ts';
 import { tabulate } from '../history/tabulate.ts';
-import { runs, unlimited } from './testing/reference-comparison.ts';
+import { onFixedSeed, runs, unlimited } from './testing/reference-comparison.ts';
 import { linearizable } from './linearizable.ts';
 
 /** Creates a clock that advances only when the test calls `tick`. */
@@ -150,5 +150,7 @@ test('registers that need too much memory together are decided in parts, with th
     }),
     { numRuns: runs(40) },
   );
-  expect(seen).toEqual(new Set([true, false]));
+  onFixedSeed(() => {
+    expect(seen).toEqual(new Set([true, false]));
+  });
 });

@@ -13,7 +13,7 @@ import { lazySearch } from './register/lazy-search.ts';
 import { registerSteps } from './register/steps.ts';
 import { UNDECIDED, LINEARIZABLE, zones } from './register/zones.ts';
 import { search } from './search.ts';
-import { unlimited, runs } from './testing/reference-comparison.ts';
+import { onFixedSeed, runs, unlimited } from './testing/reference-comparison.ts';
 import { verify } from './verify/verify.ts';
 
 type Recorded = History<CasRegisterOps>;
@@ -159,7 +159,9 @@ test('on longer histories the algorithms agree with each other', () => {
     }),
     { numRuns: runs(4000) },
   );
-  expect(Math.min(found.true, found.false)).toBeGreaterThan(0);
+  onFixedSeed(() => {
+    expect(Math.min(found.true, found.false)).toBeGreaterThan(0);
+  });
 });
 
 test('histories of a correct register are valid, with a correct proof', () => {

@@ -8,8 +8,9 @@ import { linearizable } from './linearizable.ts';
 import { historyFromPicture } from '../testing/history-from-picture.ts';
 import { linearize } from './reference.ts';
 import {
-  histories,
   compareWithReference,
+  histories,
+  onFixedSeed,
   runs,
   unlimited,
   type OperationChoices,
@@ -151,7 +152,9 @@ test.each(objects.map(([model, choices]) => [model.name, model, choices] as cons
       }),
       { numRuns: runs(2500) },
     );
-    expect(Math.min(found.true, found.false)).toBeGreaterThan(0);
+    onFixedSeed(() => {
+      expect(Math.min(found.true, found.false)).toBeGreaterThan(0);
+    });
   },
 );
 
@@ -197,7 +200,9 @@ test('zones agree with brute force on a register with unique values', () => {
     }),
     { numRuns: runs(30_000) },
   );
-  expect(zones).toBeGreaterThan(0);
+  onFixedSeed(() => {
+    expect(zones).toBeGreaterThan(0);
+  });
 });
 
 const wrongHints = fc.record(

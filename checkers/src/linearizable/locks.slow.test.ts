@@ -9,7 +9,7 @@ import { lock, mutex } from './models/index.ts';
 import { tabulate } from '../history/tabulate.ts';
 import { linearizable } from './linearizable.ts';
 import { linearize } from './reference.ts';
-import { compareWithReference, unlimited, runs } from './testing/reference-comparison.ts';
+import { compareWithReference, onFixedSeed, runs, unlimited } from './testing/reference-comparison.ts';
 import { verify } from './verify/verify.ts';
 
 type Lock = KnownModel<Operations, unknown>;
@@ -115,9 +115,11 @@ test.each(locks)(
       }),
       { numRuns: runs(6000), examples: [[releasedByAnother]] },
     );
-    // Both legal and illegal histories must be common. For a mutex, only about 355 ± 20 of 6000 generated histories are
-    // illegal.
-    expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(200));
+    onFixedSeed(() => {
+      // Both legal and illegal histories must be common. For a mutex, only about 355 ± 20 of 6000 generated histories are
+      // illegal.
+      expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(200));
+    });
   },
 );
 

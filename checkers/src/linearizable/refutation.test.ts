@@ -8,7 +8,13 @@ import { linearizable } from './linearizable.ts';
 import * as models from './models/index.ts';
 import { difference, stateText } from './state-text.ts';
 import { identityOf } from './successors.ts';
-import { histories, runs, unlimited, type OperationChoices } from './testing/reference-comparison.ts';
+import {
+  histories,
+  onFixedSeed,
+  runs,
+  unlimited,
+  type OperationChoices,
+} from './testing/reference-comparison.ts';
 import { verify } from './verify/verify.ts';
 
 type AnyModel = Model<Operations, unknown>;
@@ -175,7 +181,9 @@ function forViolations(
     holds(anomaly, [...history]);
   });
   fc.assert(property, { numRuns: runs(300) });
-  expect(violations).toBeGreaterThan(0);
+  onFixedSeed(() => {
+    expect(violations).toBeGreaterThan(0);
+  });
 }
 
 describe.each(own)('%s without hints', (_, model, choices) => {

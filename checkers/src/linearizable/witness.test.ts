@@ -6,7 +6,7 @@ import { registerHistory } from '../testing/register-history.ts';
 import { casRegister } from './models/index.ts';
 import { linearizable } from './linearizable.ts';
 import { linearize } from './reference.ts';
-import { unlimited, runs } from './testing/reference-comparison.ts';
+import { onFixedSeed, runs, unlimited } from './testing/reference-comparison.ts';
 import { verify } from './verify/verify.ts';
 
 const loads = fc.record({
@@ -43,7 +43,9 @@ test('an order reported by the system is used as the proof if it is correct, and
     }),
     { numRuns: runs(300) },
   );
-  expect(followed).toBeGreaterThan(0);
+  onFixedSeed(() => {
+    expect(followed).toBeGreaterThan(0);
+  });
 });
 
 test('a reported order that omits a completed operation is not used', () => {

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { causal } from '../causal/causal.ts';
 import type { Checker, Verdict } from '../checker.ts';
-import { runs, unlimited } from '../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs, unlimited } from '../linearizable/testing/reference-comparison.ts';
 import { sequential } from '../sequential/sequential.ts';
 import { SESSION_GUARANTEES, type SessionGuarantee } from '../sessions/guarantees.ts';
 import { sessions } from '../sessions/sessions.ts';
@@ -160,7 +160,9 @@ test('what the interleavings of the sessions decide is true of causal consistenc
     }),
     { numRuns: Math.max(runs(600), 300) },
   );
-  expect(answers).toEqual(new Set([true, false, undefined]));
+  onFixedSeed(() => {
+    expect(answers).toEqual(new Set([true, false, undefined]));
+  });
 });
 
 test('a model that holds implies the weaker ones of the consistency map, and causal models imply the guarantees together', () => {

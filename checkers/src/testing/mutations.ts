@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import type { Checker, Verdict } from '../checker.ts';
 import { objectHistory, type SimulatedObject } from './object-history.ts';
 import type { History, HistoryEvent, Key } from '../history.ts';
-import { unlimited, runs } from '../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs, unlimited } from '../linearizable/testing/reference-comparison.ts';
 import { tabulate } from '../history/tabulate.ts';
 import type { ClientLoad } from './client-history.ts';
 
@@ -96,7 +96,9 @@ export function testViolations(rows: readonly Row[]): void {
       }),
       { numRuns: runs(10) },
     );
-    expect(injected).toBeGreaterThan(0);
+    onFixedSeed(() => {
+      expect(injected).toBeGreaterThan(0);
+    });
   });
 }
 

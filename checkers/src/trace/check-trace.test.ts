@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { runs } from '../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs } from '../linearizable/testing/reference-comparison.ts';
 import { checkTrace } from './check-trace.ts';
 import { stateText, type Specification, type TraceEvent } from './specification.ts';
 
@@ -155,5 +155,7 @@ test('the verdict and the first unexplained event are those of brute force', () 
     }),
     { numRuns: runs(1500) },
   );
-  expect(answers).toEqual(new Set([true, false]));
+  onFixedSeed(() => {
+    expect(answers).toEqual(new Set([true, false]));
+  });
 });

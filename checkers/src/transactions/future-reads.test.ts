@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { History, Operation } from '../history.ts';
 import { tabulate } from '../history/tabulate.ts';
-import { runs } from '../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs } from '../linearizable/testing/reference-comparison.ts';
 import { hasLegalOrder, historiesOf, verdictOn } from '../testing/drawn-histories.ts';
 import type { MicroOperation } from './from-history.ts';
 import { LEVELS } from './levels.ts';
@@ -120,5 +120,7 @@ test.for([
     }),
     { numRuns: runs(300) },
   );
-  expect([...seen]).toEqual(expect.arrayContaining([true, false]));
+  onFixedSeed(() => {
+    expect([...seen]).toEqual(expect.arrayContaining([true, false]));
+  });
 });

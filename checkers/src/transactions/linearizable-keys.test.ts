@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { runs } from '../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs } from '../linearizable/testing/reference-comparison.ts';
 import type { Operation } from '../history.ts';
 import { hasLegalOrder, historiesOf, verdictOn } from '../testing/drawn-histories.ts';
 import { historyFromPicture } from '../testing/history-from-picture.ts';
@@ -72,7 +72,9 @@ test.each(['append', 'w'] as const)('agrees with brute force on transactions wit
     }),
     { numRuns: runs(600) },
   );
-  expect([...seen]).toEqual(expect.arrayContaining(['true true', 'true false', 'false false']));
+  onFixedSeed(() => {
+    expect([...seen]).toEqual(expect.arrayContaining(['true true', 'true false', 'false false']));
+  });
 });
 
 test.each(['append', 'w'] as const)('with %s, the verdict does not need the other levels', (write) => {

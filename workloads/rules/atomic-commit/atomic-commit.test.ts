@@ -1,7 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Verdict, type History, type HistoryEvent, tabulate } from 'knossos-js';
-import { unlimited, runs } from '../../../checkers/src/linearizable/testing/reference-comparison.ts';
+import {
+  onFixedSeed,
+  runs,
+  unlimited,
+} from '../../../checkers/src/linearizable/testing/reference-comparison.ts';
 import { atomicCommit } from './atomic-commit.ts';
 
 /**
@@ -190,7 +194,9 @@ test('the verdict is false if and only if neither decision explains the history'
     }),
     { numRuns: runs(1000) },
   );
-  expect(answers.size).toBe(2);
+  onFixedSeed(() => {
+    expect(answers.size).toBe(2);
+  });
 });
 
 test('the operations of an anomaly violate atomic commitment on their own', () => {

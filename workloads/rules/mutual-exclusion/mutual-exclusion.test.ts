@@ -1,7 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Verdict, type History, type HistoryEvent, type Operation, tabulate } from 'knossos-js';
-import { unlimited, runs } from '../../../checkers/src/linearizable/testing/reference-comparison.ts';
+import {
+  onFixedSeed,
+  runs,
+  unlimited,
+} from '../../../checkers/src/linearizable/testing/reference-comparison.ts';
 import { historyFromPicture } from '../../../checkers/src/testing/history-from-picture.ts';
 import { mutualExclusion, type MutualExclusionOptions } from './mutual-exclusion.ts';
 
@@ -302,5 +306,7 @@ test('each kind of anomaly is found if and only if its definition is met', () =>
     }),
     { numRuns: runs(5000) },
   );
-  expect(outcomes.size).toBe(12);
+  onFixedSeed(() => {
+    expect(outcomes.size).toBe(12);
+  });
 });

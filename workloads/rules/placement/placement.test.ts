@@ -1,7 +1,11 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { type Verdict, type History, type HistoryEvent, tabulate } from 'knossos-js';
-import { unlimited, runs } from '../../../checkers/src/linearizable/testing/reference-comparison.ts';
+import {
+  onFixedSeed,
+  runs,
+  unlimited,
+} from '../../../checkers/src/linearizable/testing/reference-comparison.ts';
 import { placement, type PlacementOptions } from './placement.ts';
 
 type Action =
@@ -134,5 +138,7 @@ test('ownership anomalies are found if and only if brute force finds them', () =
     }),
     { numRuns: runs(3000) },
   );
-  expect(outcomes.size).toBe(4);
+  onFixedSeed(() => {
+    expect(outcomes.size).toBe(4);
+  });
 });

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { runs } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs } from '../../linearizable/testing/reference-comparison.ts';
 import type { ReadHistory } from './file-format.ts';
 import { MalformedHistory } from './malformed.ts';
 import { readHistory } from './read-history.ts';
@@ -161,7 +161,9 @@ test.each([
     ),
     { numRuns: runs(600) },
   );
-  expect(accepted).toBeGreaterThan(runs(600) / 10);
+  onFixedSeed(() => {
+    expect(accepted).toBeGreaterThan(runs(600) / 10);
+  });
 });
 
 test('keys in values are detected from the whole file, however it begins', () => {

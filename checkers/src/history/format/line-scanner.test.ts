@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseJson } from '../../exact-json.ts';
-import { runs } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs } from '../../linearizable/testing/reference-comparison.ts';
 import { decode, ValueEncoder } from '../values.ts';
 import { readEdn } from './edn.ts';
 import { LineScanner } from './line-scanner.ts';
@@ -119,7 +119,9 @@ test.each(['json', 'edn'] as const)(
       }),
       { numRuns: runs(500) },
     );
-    expect(scanned).toBeGreaterThan(all / 3);
+    onFixedSeed(() => {
+      expect(scanned).toBeGreaterThan(all / 3);
+    });
   },
 );
 

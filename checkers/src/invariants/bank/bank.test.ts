@@ -4,7 +4,7 @@ import { checkWithCounterexamples } from '../../testing/check-counterexamples.ts
 import { historyFromPicture } from '../../testing/history-from-picture.ts';
 import { objectHistory } from '../../testing/object-history.ts';
 import type { History, Operation } from '../../history.ts';
-import { runs } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs } from '../../linearizable/testing/reference-comparison.ts';
 import { eventsOf } from '../../testing/events.ts';
 import { tabulate } from '../../history/tabulate.ts';
 import { balancesOf } from './balances.ts';
@@ -280,7 +280,9 @@ test('correct banks pass; partially visible transfers are found with and without
     ),
     { numRuns: runs(40) },
   );
-  expect(found).toBeGreaterThan(0);
+  onFixedSeed(() => {
+    expect(found).toBeGreaterThan(0);
+  });
 });
 
 /** Returns whether any order of the operations that respects real time explains all reads. It tries every order. */
@@ -362,7 +364,9 @@ test('with `latest`, a bank is correct exactly if some order of the transfers ex
     }),
     { numRuns: Math.max(runs(500), 150) },
   );
-  expect(Math.min(found.true, found.false, found.counted)).toBeGreaterThan(10);
+  onFixedSeed(() => {
+    expect(Math.min(found.true, found.false, found.counted)).toBeGreaterThan(10);
+  });
 });
 
 test.each([

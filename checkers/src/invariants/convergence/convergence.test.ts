@@ -6,7 +6,7 @@ import { objectHistory } from '../../testing/object-history.ts';
 import type { Verdict } from '../../checker.ts';
 import type { History } from '../../history.ts';
 import { tabulate } from '../../history/tabulate.ts';
-import { unlimited, runs } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs, unlimited } from '../../linearizable/testing/reference-comparison.ts';
 import { convergence } from './convergence.ts';
 
 describe('a picture of each anomaly:', () => {
@@ -330,7 +330,9 @@ test('converged replicas pass; a replica that lacks an element is found', () => 
     }),
     { numRuns: runs(40) },
   );
-  expect(found).toBeGreaterThan(0);
+  onFixedSeed(() => {
+    expect(found).toBeGreaterThan(0);
+  });
 });
 
 test('a negative time to converge is rejected', () => {

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { History, HistoryEvent, Operation } from '../../history.ts';
 import { tabulate } from '../../history/tabulate.ts';
-import { runs } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs } from '../../linearizable/testing/reference-comparison.ts';
 import { checkWithCounterexamples } from '../../testing/check-counterexamples.ts';
 import { convergence } from './convergence.ts';
 
@@ -128,6 +128,8 @@ test.each([
       }),
       { numRuns: runs(400) },
     );
-    expect(verdicts.size).toBe(2);
+    onFixedSeed(() => {
+      expect(verdicts.size).toBe(2);
+    });
   },
 );

@@ -5,7 +5,7 @@ import { checkWithCounterexamples } from '../../testing/check-counterexamples.ts
 import { historyFromPicture } from '../../testing/history-from-picture.ts';
 import type { History } from '../../history.ts';
 import { linearizable } from '../../linearizable/linearizable.ts';
-import { histories, unlimited, runs } from '../../linearizable/testing/reference-comparison.ts';
+import { histories, onFixedSeed, runs, unlimited } from '../../linearizable/testing/reference-comparison.ts';
 import { counter } from '../../linearizable/models/counter.ts';
 import { anyHistory } from '../../history/table.ts';
 import { counterBounds } from './counter-bounds.ts';
@@ -105,7 +105,9 @@ test('a read is valid if and only if it lies between the smallest and the larges
     ),
     { numRuns: runs(1500) },
   );
-  expect(Math.min(outcomes.true, outcomes.false)).toBeGreaterThan(0);
+  onFixedSeed(() => {
+    expect(Math.min(outcomes.true, outcomes.false)).toBeGreaterThan(0);
+  });
 });
 
 test('the verdict is unknown if an amount is not a number', () => {

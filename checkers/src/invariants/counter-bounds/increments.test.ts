@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { runs } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs } from '../../linearizable/testing/reference-comparison.ts';
 import type { Operation } from '../../history.ts';
 import { checkers } from '../../named-checkers.ts';
 import { hasLegalOrder, historiesOf, verdictOn } from '../../testing/drawn-histories.ts';
@@ -33,5 +33,7 @@ test('with increments and decrements, the counter agrees with brute force, and i
     }),
     { numRuns: runs(1000) },
   );
-  expect([...answers]).toEqual(expect.arrayContaining(['true true', 'false true', 'false false']));
+  onFixedSeed(() => {
+    expect([...answers]).toEqual(expect.arrayContaining(['true true', 'false true', 'false false']));
+  });
 });

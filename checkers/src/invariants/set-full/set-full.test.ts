@@ -8,7 +8,7 @@ import { objectHistory } from '../../testing/object-history.ts';
 import type { History, HistoryEvent } from '../../history.ts';
 import { select } from '../../history/table.ts';
 import { tabulate } from '../../history/tabulate.ts';
-import { unlimited, runs } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs, unlimited } from '../../linearizable/testing/reference-comparison.ts';
 import { setFull } from './set-full.ts';
 
 /**
@@ -154,7 +154,9 @@ test('counts follow from the definitions, and every counterexample is a violatio
     }),
     { numRuns: runs(600) },
   );
-  expect([...kinds].toSorted()).toEqual(['duplicated', 'lost', 'stale', 'unexpected']);
+  onFixedSeed(() => {
+    expect([...kinds].toSorted()).toEqual(['duplicated', 'lost', 'stale', 'unexpected']);
+  });
 });
 
 /**

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { runs } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs } from '../../linearizable/testing/reference-comparison.ts';
 import type { Operation } from '../../history.ts';
 import { hasLegalOrder, historiesOf, verdictOn, type DrawnOperation } from '../../testing/drawn-histories.ts';
 import { historyFromPicture } from '../../testing/history-from-picture.ts';
@@ -54,9 +54,11 @@ test('agrees with brute force, with proofs of at most three operations', () => {
     }),
     { numRuns: runs(3000) },
   );
-  expect([...kinds]).toEqual(
-    expect.arrayContaining(['true', 'lost', 'not redelivered', 'delivered after ack', 'unexpected']),
-  );
+  onFixedSeed(() => {
+    expect([...kinds]).toEqual(
+      expect.arrayContaining(['true', 'lost', 'not redelivered', 'delivered after ack', 'unexpected']),
+    );
+  });
 });
 
 test('a message that a consumer holds is missing only after the time for its redelivery', () => {

@@ -8,8 +8,9 @@ import type { History, Operation } from '../../history.ts';
 import { linearizable } from '../../linearizable/linearizable.ts';
 import {
   histories,
-  unlimited,
+  onFixedSeed,
   runs,
+  unlimited,
   type OperationChoices,
 } from '../../linearizable/testing/reference-comparison.ts';
 import { queue } from '../../linearizable/models/queue.ts';
@@ -205,7 +206,9 @@ test('the number of lost elements is the minimum over all explanations', () => {
     }),
     { numRuns: runs(2000) },
   );
-  expect(lost).toBeGreaterThan(0);
+  onFixedSeed(() => {
+    expect(lost).toBeGreaterThan(0);
+  });
 });
 
 test('linearizable queues pass, also with repeated values', () => {
@@ -219,7 +222,9 @@ test('linearizable queues pass, also with repeated values', () => {
     }),
     { numRuns: runs(1500) },
   );
-  expect(Math.min(outcomes.true, outcomes.false)).toBeGreaterThan(0);
+  onFixedSeed(() => {
+    expect(Math.min(outcomes.true, outcomes.false)).toBeGreaterThan(0);
+  });
 });
 
 /**

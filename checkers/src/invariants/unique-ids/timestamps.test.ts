@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { runs } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs } from '../../linearizable/testing/reference-comparison.ts';
 import type { Operation } from '../../history.ts';
 import { hasLegalOrder, historiesOf, verdictOn } from '../../testing/drawn-histories.ts';
 import { historyFromPicture } from '../../testing/history-from-picture.ts';
@@ -32,7 +32,9 @@ test('agrees with brute force, and two operations prove a violation', () => {
     }),
     { numRuns: runs(1000) },
   );
-  expect([...answers]).toEqual(expect.arrayContaining([true, false]));
+  onFixedSeed(() => {
+    expect([...answers]).toEqual(expect.arrayContaining([true, false]));
+  });
 });
 
 test.each([

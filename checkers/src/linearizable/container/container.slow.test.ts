@@ -10,10 +10,11 @@ import { tabulate } from '../../history/tabulate.ts';
 import { linearizable } from '../linearizable.ts';
 import { linearize } from '../reference.ts';
 import {
-  histories,
   compareWithReference,
-  unlimited,
+  histories,
+  onFixedSeed,
   runs,
+  unlimited,
   type OperationChoices,
 } from '../testing/reference-comparison.ts';
 import { Budget } from '../../tools/budget.ts';
@@ -200,7 +201,9 @@ test.each(
       }),
       { numRuns: runs(60) },
     );
-    expect(changed).toBeGreaterThan(0);
+    onFixedSeed(() => {
+      expect(changed).toBeGreaterThan(0);
+    });
   },
 );
 

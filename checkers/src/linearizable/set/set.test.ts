@@ -7,10 +7,11 @@ import { set, type SetOps } from '../models/index.ts';
 import { FALSE, TRUE } from '../../history/values.ts';
 import { linearizable } from '../linearizable.ts';
 import {
-  histories,
   compareWithReference,
-  unlimited,
+  histories,
+  onFixedSeed,
   runs,
+  unlimited,
   type OperationChoices,
 } from '../testing/reference-comparison.ts';
 import { verify } from '../verify/verify.ts';
@@ -104,7 +105,9 @@ test('a wrong result of contains is detected and is part of the counterexample',
     }),
     { numRuns: runs(100) },
   );
-  expect(changed).toBeGreaterThan(0);
+  onFixedSeed(() => {
+    expect(changed).toBeGreaterThan(0);
+  });
 });
 
 function judge(history: History<SetOps>): Verdict {

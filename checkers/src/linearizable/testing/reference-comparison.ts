@@ -14,6 +14,14 @@ export function unlimited(): CheckContext {
   return { deadline: Infinity, now: () => performance.now(), memoryBytes: 2 ** 31 };
 }
 
+/**
+ * Runs assertions about the cases that a property has tried, such as that some were valid and some were not. A random
+ * sample can violate them by chance, so they apply only to the cases of seed 1, which `npm test` uses.
+ */
+export function onFixedSeed(assertions: () => void): void {
+  if (fc.readConfigureGlobal().seed === 1) assertions();
+}
+
 /** Returns the number of cases for a property test, scaled by the percentage in the environment variable `FC_RUNS`. */
 export function runs(usual: number): number {
   return Math.ceil((usual * Number(process.env['FC_RUNS'] ?? 100)) / 100);

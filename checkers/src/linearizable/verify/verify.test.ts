@@ -6,7 +6,7 @@ import {
   fromSimulation,
   type SimulatedTransaction,
 } from '../../testing/transaction-history.ts';
-import { runs } from '../testing/reference-comparison.ts';
+import { onFixedSeed, runs } from '../testing/reference-comparison.ts';
 import { checkListAppend } from '../../transactions/lists/list-append.ts';
 import { checkRwRegister } from '../../transactions/registers/rw-register.ts';
 import { LEVELS } from '../../transactions/levels.ts';
@@ -157,7 +157,9 @@ test.each(names)(
 );
 
 test('the tests above have covered both outcomes', () => {
-  expect(reached.refuted.size).toBeGreaterThan(names.length / 2);
-  expect(reached.tampered.size).toBeGreaterThan(0);
-  expect(reached.rejected.size).toBeGreaterThan(names.length / 4);
+  onFixedSeed(() => {
+    expect(reached.refuted.size).toBeGreaterThan(names.length / 2);
+    expect(reached.tampered.size).toBeGreaterThan(0);
+    expect(reached.rejected.size).toBeGreaterThan(names.length / 4);
+  });
 });

@@ -7,8 +7,9 @@ import { registerHistory } from '../../testing/register-history.ts';
 import { linearizable } from '../../linearizable/linearizable.ts';
 import {
   histories,
-  unlimited,
+  onFixedSeed,
   runs,
+  unlimited,
   type OperationChoices,
 } from '../../linearizable/testing/reference-comparison.ts';
 import { register } from '../../linearizable/models/register.ts';
@@ -157,8 +158,10 @@ test('each condition holds if and only if brute force over all orders of the wri
     }),
     { numRuns: runs(4000) },
   );
-  for (const name of names)
-    for (const valid of [true, false]) expect(outcomes.get(`${name} ${valid}`)).toBeGreaterThan(0);
+  onFixedSeed(() => {
+    for (const name of names)
+      for (const valid of [true, false]) expect(outcomes.get(`${name} ${valid}`)).toBeGreaterThan(0);
+  });
 });
 
 test('strongly regular is always decided if every value is written once', () => {
@@ -188,7 +191,9 @@ test('strongly regular is always decided if every value is written once', () => 
     }),
     { numRuns: runs(2000) },
   );
-  expect(judged).toBeGreaterThan(0);
+  onFixedSeed(() => {
+    expect(judged).toBeGreaterThan(0);
+  });
 });
 
 test('linearizable histories satisfy all three conditions', () => {

@@ -6,7 +6,7 @@ import { historyFromPicture } from '../../testing/history-from-picture.ts';
 import { registerHistory } from '../../testing/register-history.ts';
 import type { History, HistoryEvent } from '../../history.ts';
 import { linearizable } from '../../linearizable/linearizable.ts';
-import { unlimited, runs } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs, unlimited } from '../../linearizable/testing/reference-comparison.ts';
 import { register } from '../../linearizable/models/register.ts';
 import { anyHistory } from '../../history/table.ts';
 import { tabulate } from '../../history/tabulate.ts';
@@ -85,7 +85,9 @@ test('the bounds of k contain the true value, and are exact for 1 and 2; Δ is e
     }),
     { numRuns: runs(1500) },
   );
-  expect(decided.exactly).toBeGreaterThan(decided.between);
+  onFixedSeed(() => {
+    expect(decided.exactly).toBeGreaterThan(decided.between);
+  });
 });
 
 test('Δ is exact if writes overlap and only reads show their order', () => {
@@ -104,7 +106,9 @@ test('Δ is exact if writes overlap and only reads show their order', () => {
     }),
     { numRuns: runs(500) },
   );
-  expect(later).toBeGreaterThan(0);
+  onFixedSeed(() => {
+    expect(later).toBeGreaterThan(0);
+  });
 });
 
 test('verdicts for k = 1, 2 and 3 agree with brute force, or are unknown for 3', () => {
@@ -122,8 +126,10 @@ test('verdicts for k = 1, 2 and 3 agree with brute force, or are unknown for 3',
     // We need many runs, because only about one case in 300 violates 2-atomicity.
     { numRuns: Math.max(3000, runs(3000)) },
   );
-  for (const answer of ['1 false', '2 true', '2 false', '3 false', 'not 2-atomic', 'stale read'])
-    expect([answer, answers.get(answer) ?? 0]).not.toEqual([answer, 0]);
+  onFixedSeed(() => {
+    for (const answer of ['1 false', '2 true', '2 false', '3 false', 'not 2-atomic', 'stale read'])
+      expect([answer, answers.get(answer) ?? 0]).not.toEqual([answer, 0]);
+  });
 });
 
 test('if values repeat, k and Δ are lower bounds', () => {
@@ -144,7 +150,9 @@ test('if values repeat, k and Δ are lower bounds', () => {
     ),
     { numRuns: runs(1000) },
   );
-  expect(violations).toBeGreaterThan(0);
+  onFixedSeed(() => {
+    expect(violations).toBeGreaterThan(0);
+  });
 });
 
 test('a store whose reads lag by one version is 2-atomic for any number of clients', () => {

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { runs } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs } from '../../linearizable/testing/reference-comparison.ts';
 import { serializableByForce, snapshotIsolatedByForce } from '../testing/brute-force.ts';
 import { weakLevelsConformance } from '../testing/weak-levels.ts';
 import { implies, LEVELS } from '../levels.ts';
@@ -370,7 +370,9 @@ test('the anomaly that is shown first is forbidden by the requested level, and a
     }),
     { numRuns: runs(150) },
   );
-  expect(violated.size).toBe(LEVELS.length);
+  onFixedSeed(() => {
+    expect(violated.size).toBe(LEVELS.length);
+  });
 });
 
 weakLevelsConformance(

@@ -4,7 +4,7 @@ import { checkWithCounterexamples } from '../../testing/check-counterexamples.ts
 import { historyFromPicture } from '../../testing/history-from-picture.ts';
 import { objectHistory } from '../../testing/object-history.ts';
 import type { History } from '../../history.ts';
-import { unlimited, runs } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs, unlimited } from '../../linearizable/testing/reference-comparison.ts';
 import { longFork } from './long-fork.ts';
 
 const FORK = `
@@ -124,7 +124,9 @@ test('a fork is found if and only if the definition is met', () => {
     }),
     { numRuns: runs(2000) },
   );
-  expect(Math.min(outcomes.true, outcomes.false)).toBeGreaterThan(0);
+  onFixedSeed(() => {
+    expect(Math.min(outcomes.true, outcomes.false)).toBeGreaterThan(0);
+  });
 });
 
 /**
@@ -183,7 +185,9 @@ test('ordered snapshots never fork; an inverted one does', () => {
     }),
     { numRuns: runs(30) },
   );
-  expect(found).toBeGreaterThan(0);
+  onFixedSeed(() => {
+    expect(found).toBeGreaterThan(0);
+  });
 });
 
 test('the verdict is unknown if a limit is exceeded', () => {

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { runs } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs } from '../../linearizable/testing/reference-comparison.ts';
 import { readHistory } from '../../history/format/read-history.ts';
 import type { History, Operation } from '../../history.ts';
 import { suggestChecker } from '../../named-checkers.ts';
@@ -100,8 +100,10 @@ test.each([
     }),
     { numRuns: runs(500) },
   );
-  expect(seen).toEqual(expect.arrayContaining(['true', 'false', 'phantom']));
-  expect(seen.filter((answer) => answer === 'unknown').length).toBeLessThan(seen.length / 20);
+  onFixedSeed(() => {
+    expect(seen).toEqual(expect.arrayContaining(['true', 'false', 'phantom']));
+    expect(seen.filter((answer) => answer === 'unknown').length).toBeLessThan(seen.length / 20);
+  });
 });
 
 const twoTables = fc.tuple(...[0, 1].map(() => historiesOf(transactions(['insert', 'w', 'delete']))));

@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { checkCausal } from '../../causal/causal.ts';
 import { INFO, OK } from '../../history/outcome-codes.ts';
-import { runs } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs } from '../../linearizable/testing/reference-comparison.ts';
 import { checkSequential } from '../../sequential/sequential.ts';
 import { checkSessions } from '../../sessions/sessions.ts';
 import { TransactionsBuilder } from '../builder.ts';
@@ -87,7 +87,9 @@ test('isolation levels with registers that hold their initial value again', () =
     }),
     { numRuns: runs(400) },
   );
-  expect(decided / all).toBeGreaterThan(0.5);
+  onFixedSeed(() => {
+    expect(decided / all).toBeGreaterThan(0.5);
+  });
 });
 
 test('a register may hold lists, and a list that was never written is a violation', () => {

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { runs, unlimited } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs, unlimited } from '../../linearizable/testing/reference-comparison.ts';
 import { replicatedHistory } from '../../testing/replicated-history.ts';
 import { fromSimulation, simulatedTransactions, type Simulation } from '../../testing/transaction-history.ts';
 import { Budget } from '../../tools/budget.ts';
@@ -47,7 +47,9 @@ test('read committed with repeated values and deletes is decided as by brute for
     }),
     { numRuns: Math.max(runs(200), 100) },
   );
-  expect([...seen]).toEqual(expect.arrayContaining([true, false]));
+  onFixedSeed(() => {
+    expect([...seen]).toEqual(expect.arrayContaining([true, false]));
+  });
 });
 
 test('what the guessed sources of reads of deleted keys decide agrees with brute force', () => {
@@ -67,7 +69,9 @@ test('what the guessed sources of reads of deleted keys decide agrees with brute
     }),
     { numRuns: Math.max(runs(100), 50) },
   );
-  expect([...seen]).toEqual(expect.arrayContaining([true, false]));
+  onFixedSeed(() => {
+    expect([...seen]).toEqual(expect.arrayContaining([true, false]));
+  });
 });
 
 test('execution finds only orders that replay in real time, and finds one if there is one and all outcomes are known', () => {
@@ -88,7 +92,9 @@ test('execution finds only orders that replay in real time, and finds one if the
     }),
     { numRuns: Math.max(runs(200), 100) },
   );
-  expect([...seen]).toEqual(expect.arrayContaining([true, false]));
+  onFixedSeed(() => {
+    expect([...seen]).toEqual(expect.arrayContaining([true, false]));
+  });
 });
 
 const LONG = { transactions: 1000, clients: 10, seed: 1, crashed: 0.01 };

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { runs } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs } from '../../linearizable/testing/reference-comparison.ts';
 import { serializableByForce, snapshotIsolatedByForce } from '../testing/brute-force.ts';
 import { weakLevelsConformance } from '../testing/weak-levels.ts';
 import { findVerdictError } from '../../testing/evidence/verdict.ts';
@@ -188,7 +188,9 @@ test('the transactions of a forced cycle have no order on their own', () => {
     }),
     { numRuns: runs(1500) },
   );
-  expect(cycles).toBeGreaterThan(0);
+  onFixedSeed(() => {
+    expect(cycles).toBeGreaterThan(0);
+  });
 });
 
 test('with repeated values the result is unknown or agrees with brute force', () => {
@@ -238,7 +240,9 @@ test('with repeated values the requested level is decided like by brute force, a
     }),
     { numRuns: runs(150) },
   );
-  expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(20));
+  onFixedSeed(() => {
+    expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(20));
+  });
 });
 
 test('a thousand transactions of ten sessions with ten values a key are decided', () => {
@@ -395,7 +399,9 @@ test('an anomaly that is shown is forbidden by the requested level, and proves t
     }),
     { numRuns: runs(150) },
   );
-  expect(seen.size).toBe(LEVELS.length);
+  onFixedSeed(() => {
+    expect(seen.size).toBe(LEVELS.length);
+  });
 });
 
 weakLevelsConformance(

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { runs } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs } from '../../linearizable/testing/reference-comparison.ts';
 import { simulate } from '../../testing/transaction-history.ts';
 import type { Transactions } from '../columns.ts';
 import type { Level } from '../levels.ts';
@@ -40,6 +40,8 @@ export function weakLevelsConformance(
       }),
       { numRuns: runs(400) },
     );
-    expect([...seen]).toEqual(expect.arrayContaining([true, false]));
+    onFixedSeed(() => {
+      expect([...seen]).toEqual(expect.arrayContaining([true, false]));
+    });
   });
 }

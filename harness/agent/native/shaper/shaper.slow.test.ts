@@ -1,9 +1,9 @@
 import { execFile } from 'node:child_process';
-import { randomInt } from 'node:crypto';
 import { globSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { describe, expect, test } from 'vitest';
+import * as fc from 'fast-check';
+import { beforeAll, describe, expect, test } from 'vitest';
 import { commandPath } from '../../../support/command-path.ts';
 import { compile } from '../build.ts';
 import { testFolder } from '../../../support/testing/test-folder.ts';
@@ -16,27 +16,30 @@ const unless = !linux ? ' (skipped: only on Linux)' : compiler ? '' : ' (skipped
 describe.skipIf(unless !== '')(`the shaper’s parsers${unless}`, () => {
   const scratch = testFolder('fuzz');
 
-  /**
-   * This test uses a random seed, and prints it on failure. To reproduce a failure, pass the seed as in
-   * `FC_SEED=7 npm run test:unit -- shaper`.
-   */
-  test('survive malformed input', async () => {
+  const program = join(scratch, 'fuzz');
+
+  beforeAll(async () => {
     const units = globSync('*.c', { cwd: here }).filter((file) => file !== 'shaper.c');
-    const program = join(scratch, 'fuzz');
     const strict = ['-g', '-Werror', '-fsanitize=address,undefined', '-fno-sanitize-recover=all'];
     await compile(
       units.map((file) => join(here, file)),
       program,
       strict,
     );
-    const seed = Number(process.env['FC_SEED'] ?? randomInt(2 ** 31));
+  });
+
+  test('survive malformed input', async () => {
     const rounds = 200 * Number(process.env['FC_RUNS'] ?? 100);
-    const { stderr } = await promisify(execFile)(program, [String(seed), String(rounds)], {
-      maxBuffer: 1 << 28,
-    });
-    const [parsed = 0, whole = 0, reset = 0] = (stderr.match(/\d+/g) ?? []).map(Number);
-    expect(parsed, `FC_SEED=${seed}`).toBeGreaterThan(rounds);
-    expect(whole).toBeGreaterThan(parsed / 2);
-    expect(reset).toBeGreaterThan(parsed / 20);
+    const survives = async (seed: number): Promise<void> => {
+      const { stderr } = await promisify(execFile)(program, [String(seed), String(rounds)], {
+        maxBuffer: 1 << 28,
+      });
+      const [parsed = 0, whole = 0, reset = 0] = (stderr.match(/\d+/g) ?? []).map(Number);
+      expect(parsed).toBeGreaterThan(rounds);
+      expect(whole).toBeGreaterThan(parsed / 2);
+      expect(reset).toBeGreaterThan(parsed / 20);
+    };
+    // The program derives all of its inputs from one seed.
+    await fc.assert(fc.asyncProperty(fc.noBias(fc.nat()), survives), { numRuns: 1, endOnFailure: true });
   });
 });
