@@ -8,7 +8,14 @@ export type EchoOps = {
 
 const sameValues = defineChecker({
   name: 'echo',
-  operations: ['echo'],
+  operations: {
+    echo: {
+      values: ({ input, output }) => [
+        ['written', input],
+        ['read', output],
+      ],
+    },
+  },
   isSafety: true,
   check: (history) =>
     verdictOn(

@@ -64,7 +64,7 @@ test('if a client answers an update as if it were a select, the result names the
   ] as const;
   const [checker] = predicates.checkers(predicates.defaults, ['serializable']);
   expect((await check(events, checker as Checker)).reason).toBe(
-    'operation 0 cannot be interpreted: its step ["w","r1",5] returned ["w","r1",{}]. If the client has only the steps insert and rp, add --with updates=0.',
+    'operation 0 cannot be interpreted: the model predicates expects the result of ["w","r1",5], found ["w","r1",{}]. If the client has only the steps insert and rp, add --with updates=0.',
   );
 });
 

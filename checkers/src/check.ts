@@ -5,8 +5,7 @@ import { describeAnomaly } from './describe-anomaly.ts';
 import type { AnyHistory, History } from './history.ts';
 import { historyOf } from './history/tabulate.ts';
 import { checkers } from './named-checkers.ts';
-import { whyMalformed } from './supported-operations.ts';
-import { unlikeWritten, withNullForNothing } from './unlike-written.ts';
+import { withNullForNothing } from './unlike-written.ts';
 import { verdictFrom } from './verdict-from.ts';
 
 /** The time and memory limits of a check. A search that reaches a limit returns the verdict `unknown`. */
@@ -30,7 +29,7 @@ export async function check(events: AnyHistory, checker: Checker, options?: Chec
   const history = historyOf(events);
   if (typeof checker?.check !== 'function')
     throw new TypeError('the second argument must be a checker, such as linearizable(model) or causal()');
-  const verdict = await understood(history, checker, contextOf(options));
+  const verdict = await checker.check(historyFor(checker, history), contextOf(options));
   if (verdict.valid !== true || (history.length > 0 && checker.couldRefute?.(history) !== false))
     return verdict;
   const reason =
@@ -41,24 +40,13 @@ export async function check(events: AnyHistory, checker: Checker, options?: Chec
 }
 
 /**
- * Runs a checker, but downgrades a violation to `unknown` if the checker may have misinterpreted the history. The
- * built-in checkers expect each read to return a value shaped like the written values, or a string such as `empty`. Any
- * other result, such as a whole database row, causes the downgrade. The verdicts of custom checkers are returned
- * unchanged, because their expectations are not known.
+ * Returns the history in the form that a checker expects. The built-in checkers understand a string such as `empty` as
+ * a missing value. Custom checkers get the history unchanged, because their expectations are not known.
  */
-async function understood(history: History, checker: Checker, context: CheckContext): Promise<Verdict> {
+function historyFor(checker: Checker, history: History): History {
   const { id, initial } = descriptionOf(checker);
-  if (checker.description === undefined || !checkers.has(id)) return checker.check(history, context);
-  const plain = initial === undefined ? withNullForNothing(history) : history;
-  const verdict = await checker.check(plain, context);
-  const unlike = verdict.valid === false ? unlikeWritten(plain, initial) : undefined;
-  return unlike
-    ? verdictFrom(verdict.checker, {
-        reason: whyMalformed(unlike, id),
-        reasonKind: 'malformed operation',
-        facts: { operations: history.length },
-      })
-    : verdict;
+  const isBuiltIn = checker.description !== undefined && checkers.has(id);
+  return isBuiltIn && initial === undefined ? withNullForNothing(history) : history;
 }
 
 /**

@@ -62,11 +62,26 @@ export interface Signature {
   /** The form that the output of a successful operation must have. */
   readonly output?: Form;
   /**
+   * Returns the values that the operation stores in the system or gets back from it. It is called only for operations
+   * whose input and output have the expected forms. An operation is malformed if it returned a value of a form that no
+   * operation stored, such as `"2"` where all stored values are numbers.
+   */
+  readonly values?: (operation: Operation) => readonly StoredValue[];
+  /**
    * Whether the operation only changes the state and reveals nothing about it, like a plain write. The success of such
    * an operation cannot contradict any other operation.
    */
   readonly isUpdate?: boolean | ((operation: Operation) => boolean);
 }
+
+/**
+ * A value that a client stored or got back, and its role in the operation.
+ *
+ * - `written` is stored as a whole, and `added` is stored as an element of a collection.
+ * - `read` is the content of an object. It may be missing, or be a list of added values.
+ * - `found` is exactly one stored value, such as a row that a select returned.
+ */
+export type StoredValue = readonly [role: 'written' | 'added' | 'read' | 'found', value: unknown];
 
 /** A condition on the input or output of an operation, and a description for error messages. */
 export interface Form {
@@ -81,6 +96,8 @@ export interface MalformedOperation {
   readonly at: 'call' | 'return';
   readonly expected: string;
   readonly found: unknown;
+  /** Whether the only problem is that no operation stored a value of the form that this one returned. */
+  readonly isUnlikeWritten?: true;
 }
 
 /**

@@ -5,7 +5,7 @@ import { INFO, OK } from './history/outcome-codes.ts';
 import { NEVER, select } from './history/table.ts';
 import { NOTHING } from './history/values.ts';
 import { withOriginalIds } from './restrict-to.ts';
-import { findMisunderstood } from './supported-operations.ts';
+import { findMisunderstood, unreadableOperations } from './supported-operations.ts';
 import { tooLarge, whyUnknown } from './tools/budget.ts';
 import { verdictFrom } from './verdict-from.ts';
 
@@ -59,8 +59,12 @@ export function defineChecker(definition: CheckerDefinition): Checker {
     const limit = tooLarge(bytesPerOperation * history.length, context);
     if (limit !== undefined)
       return unknown(whyUnknown({ limit, resource: 'memory', after: `0 of ${history.length} operations` }));
+    const isReadable = !findMisunderstood(history, description, unreadableOperations);
+    const whole = isReadable ? check(history, context) : undefined;
+    // A value of a form that was never stored looks like a violation, so only a violation needs the search for one.
+    if (whole && whole.valid !== false) return whole;
     const problem = findMisunderstood(history, description);
-    if (!problem) return check(history, context);
+    if (!problem) return whole as Verdict;
     const { part, rows } = unaffected(history, problem.rows, description);
     const verdict = part.length > 0 ? check(part, context) : undefined;
     return verdict?.valid === false

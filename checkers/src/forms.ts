@@ -11,8 +11,80 @@ export const LIST: Form = {
   description: 'a list of elements',
 };
 
+export const BOOLEAN: Form = { matches: (value) => typeof value === 'boolean', description: 'true or false' };
+
+/** The name of a node or a key. A status, such as `timeout`, is not a name. */
+export const NAME: Form = {
+  matches: (value) => isNumber(value) || (typeof value === 'string' && !isStatus(value)),
+  description: 'a name',
+};
+
+/** Returns the form of exactly the given values. */
+export function exactly(...values: readonly (string | boolean)[]): Form {
+  return { matches: (value) => values.includes(value as string), description: values.join(' or ') };
+}
+
+/** Returns the form of a value that has any of the given forms. */
+export function anyOf(...forms: readonly Form[]): Form {
+  return {
+    matches: (value) => forms.some(({ matches }) => matches(value)),
+    description: forms.map(({ description }) => description).join(', or '),
+  };
+}
+
+/** Returns the form of a list whose elements all have the given form. */
+export function listOf({ matches, description }: Form): Form {
+  return {
+    matches: (value) => Array.isArray(value) && value.every((element) => matches(element)),
+    description: `a list in which each element is ${description}`,
+  };
+}
+
+/** Returns the form of a list with one element for each member of `parts`. The description uses the members' names. */
+export function tupleOf(parts: Readonly<Record<string, Form>>): Form {
+  const forms = Object.values(parts);
+  const described = Object.entries(parts).map(([name, { description }]) => `${name}: ${description}`);
+  return {
+    matches: (value) =>
+      Array.isArray(value) &&
+      value.length <= forms.length &&
+      forms.every(({ matches }, i) => matches(value[i])),
+    description: `[${described.join(', ')}]`,
+  };
+}
+
 /** The signature of an operation that accepts any input and reveals nothing about the state. */
 export const UPDATE: Signature = { isUpdate: true };
+
+/** The signature of an operation that replaces the content of an object with its input. */
+export const WRITE: Signature = { ...UPDATE, values: ({ input }) => [['written', input]] };
+
+/** The signature of an operation that adds its input to a collection. */
+export const ADD: Signature = { ...UPDATE, values: ({ input }) => [['added', input]] };
+
+/** The signature of an operation that returns a stored value, a list of added values, or nothing. */
+export const READ: Signature = { values: ({ output }) => [['read', output]] };
+
+/** The signature of an operation whose result the checker does not use. */
+export const WITHOUT_RESULT: Signature = { output: { matches: () => true, description: 'anything' } };
+
+/** The signature of a transaction whose steps have the form `[name, key, value]`. Every step but a write is a read. */
+export const TRANSACTION: Signature = {
+  values: ({ input, output, outcome }) =>
+    ((outcome === 'ok' ? stepsIn(output) : undefined) ?? stepsIn(input) ?? []).map(([name, , value]) => [
+      name === 'w' || name === 'write' ? 'written' : name === 'a' || name === 'append' ? 'added' : 'read',
+      value,
+    ]),
+};
+
+export type Step = readonly [f: unknown, key?: unknown, value?: unknown];
+
+/** Interprets a value as the steps of a transaction. Returns `undefined` if the value is not a list of lists. */
+export function stepsIn(value: unknown): readonly Step[] | undefined {
+  return Array.isArray(value) && value.every((step) => Array.isArray(step) && typeof step[0] === 'string')
+    ? value
+    : undefined;
+}
 
 /** Extends a condition on an operation's input or output so that it also accepts `null` and `undefined`. */
 export function orNone({ matches, description }: Form): Form {
@@ -20,13 +92,19 @@ export function orNone({ matches, description }: Form): Form {
 }
 
 /**
- * The signature of an operation that adds an element to a set, a list or a queue. The input is required, because
- * otherwise only the system would know which element was added.
+ * The signature of an operation that adds an element to a set or a list. The input is required, because otherwise only
+ * the system would know which element was added.
  */
 export const PUT: Signature = {
-  ...UPDATE,
+  ...ADD,
   input: { matches: (value) => !isMissing(value), description: 'the element in the call' },
 };
+
+/** A variant of {@link PUT} for queues and stacks, whose elements are returned one at a time. */
+export const ENQUEUE: Signature = { ...PUT, ...WRITE };
+
+/** The signature of an operation that returns all elements of a set or a list. */
+export const READ_ALL: Signature = { ...READ, output: orNone(LIST) };
 
 /** Returns whether a value is a string that clients use to say that they found nothing, such as `empty` or `nil`. */
 export function meansNothing(value: unknown): boolean {
@@ -56,12 +134,21 @@ export function isStatus(value: unknown): boolean {
  * `{"succeeded": false}`, is malformed.
  */
 export const SUCCESS: Form = {
-  matches: (value) =>
-    typeof value === 'object' && value !== null
-      ? Array.isArray(value) || !Object.values(value).some((field) => field === false || meansFailure(field))
-      : !meansFailure(value) && !meansNothing(value),
+  matches: (value) => value === false || !(reportsFailure(value) || meansNothing(value)),
   description: 'true or false',
 };
+
+/** The number of nested lists and objects that are examined to determine the form of a value. */
+export const FORM_DEPTH = 4;
+
+/** Returns whether a value is or contains `false`, a string such as `timeout`, or a field `error` that is set. */
+function reportsFailure(value: unknown, depth: number = FORM_DEPTH): boolean {
+  if (typeof value !== 'object' || value === null) return value === false || meansFailure(value);
+  // A pair is usually a compare-and-set that repeats its input, whose values may be anything.
+  if (Array.isArray(value) && value.length === 2) return value[0] === false && typeof value[1] !== 'boolean';
+  if ('error' in value && Boolean(value.error)) return true;
+  return depth > 0 && Object.values(value).some((part) => reportsFailure(part, depth - 1));
+}
 
 /**
  * A variant of {@link SUCCESS} that treats the result 0 as malformed. It is for operations such as compare-and-set,

@@ -14,19 +14,25 @@ import { FAIL, OK } from './history/outcome-codes.ts';
 import { decode } from './history/values.ts';
 import { print } from './linearizable/models/print.ts';
 import type { Verdict } from './checker.ts';
+import { stepsIn } from './forms.ts';
+import { unlikeWritten } from './unlike-written.ts';
 
 /** The maximum number of unsupported operation names that a message lists. */
 const NAMED_MAX = 5;
 
-/** Finds the operations that a checker does not understand, and explains why. Returns `undefined` if there are none. */
+/**
+ * Finds the operations that a checker does not understand, and explains why. Returns `undefined` if there are none.
+ * `find` yields those of them that are malformed.
+ */
 export function findMisunderstood(
   history: History,
   checker: CheckerDescription,
+  find: typeof malformedOperations = malformedOperations,
 ): ({ readonly rows: readonly number[] } & Required<Pick<Verdict, 'reason' | 'reasonKind'>>) | undefined {
   const names = unsupportedOperations(history, checker);
   const rows: number[] = [];
   let malformed: MalformedOperation | undefined;
-  for (const found of malformedOperations(history, checker)) {
+  for (const found of find(history, checker)) {
     malformed ??= found;
     rows.push(found.id);
   }
@@ -41,7 +47,7 @@ export function findMisunderstood(
   );
 }
 
-export function whyMalformed({ id, expected, found }: MalformedOperation, model: string): string {
+function whyMalformed({ id, expected, found }: MalformedOperation, model: string): string {
   return `operation ${id} cannot be interpreted: the model ${model} expects ${expected}, found ${print(found)}`;
 }
 
@@ -74,10 +80,26 @@ function isKnown({ operations, takesSteps }: CheckerDescription, history: Histor
 }
 
 /**
- * Yields the operations that have a malformed input or output. It skips failed operations, because they had no effect,
- * and runs in linear time.
+ * Yields the operations that have a malformed input or output, and then those that returned a value of a form that was
+ * never stored. It skips failed operations, because they had no effect, and runs in linear time.
  */
 export function* malformedOperations(
+  history: History,
+  checker: CheckerDescription,
+): Generator<MalformedOperation> {
+  const unreadable = new Set<number>();
+  for (const found of unreadableOperations(history, checker)) {
+    unreadable.add(found.id);
+    yield found;
+  }
+  yield* unlikeWritten(history, checker, unreadable);
+}
+
+/**
+ * Yields the malformed operations that the checker cannot process at all. This is much cheaper than
+ * {@link malformedOperations}, because it does not examine every stored value.
+ */
+export function* unreadableOperations(
   history: History,
   { operations = {}, findMalformed }: CheckerDescription,
 ): Generator<MalformedOperation> {
@@ -120,13 +142,4 @@ export function* mismatches(
 function findMismatch(at: Mismatch['at'], found: unknown, form: Form): Mismatch | undefined {
   if (form.matches(found)) return undefined;
   return { at, expected: at === 'call' ? form.description : `the result to be ${form.description}`, found };
-}
-
-export type Step = readonly [f: unknown, key?: unknown, value?: unknown];
-
-/** Interprets a value as the steps of a transaction. Returns `undefined` if the value is not a list of lists. */
-export function stepsIn(value: unknown): readonly Step[] | undefined {
-  return Array.isArray(value) && value.every((step) => Array.isArray(step) && typeof step[0] === 'string')
-    ? value
-    : undefined;
 }

@@ -10,9 +10,12 @@ import { descriptionOf } from './define-checker.ts';
 import type { History, HistoryEvent } from './history.ts';
 import { printEvent, readJsonl } from './history/format/jsonl.ts';
 import { MalformedHistory } from './history/format/malformed.ts';
+import { linearizable } from './linearizable/linearizable.ts';
+import { casRegister } from './linearizable/models/index.ts';
 import { runs } from './linearizable/testing/reference-comparison.ts';
 import { checkerCases } from './testing/checker-cases.ts';
 import { eventsOf } from './testing/events.ts';
+import { assertNoAccusation } from './testing/unexpected-forms.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'knossos-js-answers-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -96,6 +99,10 @@ test.each(cases)(
   },
 );
 
+test.each(cases)('$name: no part of a response is a violation because of its form', ({ checker, history }) =>
+  assertNoAccusation([checker], (seed) => history(72, seed)),
+);
+
 /** Builds an EDN history in which clients take turns. Each operation is given as `f input output`. */
 const edn = (...operations: readonly string[]): string =>
   operations
@@ -128,7 +135,55 @@ test.each([
   [edn('generate nil 4', 'generate nil nil', 'generate nil 5', 'generate nil nil'), 'pass'],
   [edn('generate nil nil', 'generate nil nil'), 'undecided'],
   [edn('generate nil false', 'generate nil false'), 'refused'],
+  [edn('write [1 2] [1 2]', 'read nil ["1" "2"]'), 'refused'],
+  [edn('write [1 2] [1 2]', 'read nil []'), 'violation'],
+  [edn('write [1 2] [1 2]', 'write [3 4] [3 4]', 'read nil [1 4]'), 'violation'],
+  [edn('read nil :timeout'), 'refused'],
+  [edn('write 1 1', 'read nil 2', 'read nil "1"'), 'violation'],
+  [edn('write 1 1', 'read nil "1"', 'read nil 2'), 'refused'],
   [edn('read nil {:a 5 :b 5}', 'transfer [:a :b 1] nil', 'read nil 10'), 'refused'],
 ])('a response is understood or rejected: %s', async (text, verdict) => {
   expect(await judge(text)).toBe(verdict);
+});
+
+const txn = (process: number, input: string, output: string): string =>
+  `[${process} :invoke :txn [${input}]] [${process} :ok :txn [${output}]]\n`;
+
+test.each([
+  ['{"a" 2}', 'pass'],
+  ['{"a" 3}', 'violation'],
+  ['{"a" 2 "b" 4}', 'violation'],
+  ['{"a" "2"}', 'refused'],
+  ['{"a" nil}', 'refused'],
+  ['{:error "timeout"}', 'refused'],
+  ['{:rows {"a" 2} :count 1}', 'refused'],
+  ['[["a" 2]]', 'refused'],
+])('a select that returns %s after an insert of 2: %s', async (rows, verdict) => {
+  const insert = txn(0, '[:insert "a" 2]', '[:insert "a" 2]');
+  expect(await judge(insert + txn(1, '[:rp [:mod 2 0] nil]', `[:rp [:mod 2 0] ${rows}]`))).toBe(verdict);
+});
+
+test.each([
+  ['10', 'pass'],
+  ['11', 'violation'],
+  ['"10"', 'refused'],
+  ['{:value 10}', 'refused'],
+])('a poll that returns %s after a send of 10: %s', async (entry, verdict) => {
+  const send = txn(0, '[:send 1 10]', '[:send 1 [0 10]]');
+  expect(await judge(send + txn(1, '[:poll]', `[:poll {1 [[0 ${entry}]]}]`))).toBe(verdict);
+});
+
+test.each([
+  [['free', 'locked'], true],
+  [[false, 'free'], 'unknown'],
+  [[{ applied: false }], 'unknown'],
+  [{ error: 'the connection was closed' }, 'unknown'],
+])('a compare-and-set that returns %j: %s', async (value, valid) => {
+  const events = [
+    { process: 0, type: 'invoke', f: 'write', value: 'free' },
+    { process: 0, type: 'ok', f: 'write' },
+    { process: 0, type: 'invoke', f: 'cas', value: ['free', 'locked'] },
+    { process: 0, type: 'ok', f: 'cas', value },
+  ] as const;
+  expect((await check(events, linearizable(casRegister))).valid).toBe(valid);
 });

@@ -1,52 +1,69 @@
 import { isSteps } from './history/format/jepsen-translator.ts';
 import type { History, Operation } from './history.ts';
 import { print } from './linearizable/models/print.ts';
-import type { MalformedOperation } from './checker-description.ts';
-import { isMissing, isStatus, meansNothing } from './forms.ts';
+import type { CheckerDescription, MalformedOperation, StoredValue } from './checker-description.ts';
+import { FORM_DEPTH, isMissing, isStatus, LIST, meansNothing, SUCCESS, TRANSACTION } from './forms.ts';
 import { OK } from './history/outcome-codes.ts';
 import { dataOf, historyWith } from './history/table.ts';
 import { canonical, decode, NULL } from './history/values.ts';
 
-/**
- * The operations that add an element to a collection. If a history has them, reads are expected to return a list of the
- * written values.
- */
-const ADDS = new Set(['add', 'append', 'a', 'broadcast']);
-const WRITES = new Set([...ADDS, 'write', 'put', 'enqueue', 'push', 'insert', 'w']);
+const WRITES = new Set(['add', 'append', 'a', 'broadcast', 'write', 'put', 'enqueue', 'push', 'insert', 'w']);
 const READS = new Set(['read', 'get', 'dequeue', 'pop', 'take', 'drain', 'receive', 'r']);
 
 /**
- * Finds the first read whose result does not look like any written value. For example, the read may have returned a
- * whole database row instead of one column, a value with its version, all values instead of the last, or a status such
- * as `timeout`. Such a result is not evidence against the system, because its meaning is unknown. The search runs in
- * linear time.
+ * Yields the operations that returned a value that does not look like any stored value. For example, a read may have
+ * returned a whole database row instead of one column, a number as text, all values instead of the last, or a status
+ * such as `timeout`. Such a result is not evidence against the system, because its meaning is unknown.
+ *
+ * The checker's signatures say which values each operation stores and returns. The operations in `skipped` are not
+ * examined. The search runs in linear time.
  */
-export function unlikeWritten(history: History, initial?: unknown): MalformedOperation | undefined {
-  const written = new Map<string, unknown>();
+export function* unlikeWritten(
+  history: History,
+  { operations = {}, takesSteps, initial }: CheckerDescription,
+  skipped: ReadonlySet<number>,
+): Generator<MalformedOperation> {
+  const finders = history.names.map((name) =>
+    Object.hasOwn(operations, name) ? operations[name].values : undefined,
+  );
+  const valuesIn = (id: number): readonly StoredValue[] => {
+    if (skipped.has(id)) return [];
+    const operation = history.operation(id);
+    const hasSteps = takesSteps && (isSteps(operation.input, true) || isSteps(operation.output, true));
+    return (hasSteps ? TRANSACTION.values : finders[history.f[id]])?.(operation) ?? [];
+  };
+  const stored = new Map<string, unknown>();
   const statuses = new Set<unknown>();
   let hasAdds = false;
-  for (const operation of history)
-    for (const [name, , value = null] of accessesOf(operation)) {
-      if (!WRITES.has(name)) continue;
-      hasAdds ||= ADDS.has(name);
-      written.set(formOf(value), value);
+  for (let id = 0; id < history.length; id++)
+    for (const [role, value = null] of valuesIn(id)) {
+      if (role !== 'written' && role !== 'added') continue;
+      hasAdds ||= role === 'added';
+      stored.set(formOf(value), value);
       if (isStatus(value)) statuses.add(value);
     }
-  if (written.size === 0) return undefined;
+  const example = [...stored.values()].find((value) => value !== null) ?? null;
+  const expected =
+    stored.size === 0
+      ? 'a value instead of a status'
+      : `a result of the same form as the written values, such as ${print(example)}`;
+  // An empty list looks like any other list.
+  if ([...stored.values()].some(Array.isArray)) stored.set(formOf([]), []);
+  const isAlike = (value: unknown): boolean => {
+    if (isStatus(value)) return statuses.has(value);
+    return stored.size === 0 ? SUCCESS.matches(value) : stored.has(formOf(value));
+  };
   const isInitial = (value: unknown): boolean =>
     initial !== undefined && canonical(value) === canonical(initial);
-  const isAlike = (value: unknown): boolean =>
-    isStatus(value) ? statuses.has(value) : written.has(formOf(value));
-  for (const operation of history)
-    for (const [name, , found] of operation.outcome === 'ok' ? accessesOf(operation) : []) {
-      if (!READS.has(name) || isMissing(found) || isInitial(found)) continue;
-      const isList = Array.isArray(found) && (hasAdds || name === 'drain');
-      if (isList ? found.every(isAlike) : isAlike(found)) continue;
-      const example = [...written.values()].find((value) => value !== null) ?? null;
-      const expected = `a result of the same form as the written values, such as ${print(example)}`;
-      return { id: operation.id, at: 'return', expected, found };
-    }
-  return undefined;
+  const isExpected = ([role, value]: StoredValue): boolean => {
+    if (role !== 'read') return role !== 'found' || isAlike(value);
+    if (isMissing(value) || isInitial(value)) return true;
+    return hasAdds && LIST.matches(value) ? (value as readonly unknown[]).every(isAlike) : isAlike(value);
+  };
+  for (let id = 0; id < history.length; id++) {
+    const unlike = history.outcome[id] === OK && valuesIn(id).find((each) => !isExpected(each));
+    if (unlike) yield { id, at: 'return', expected, found: unlike[1], isUnlikeWritten: true };
+  }
 }
 
 /**
@@ -113,13 +130,18 @@ export function accessesOf({ f, key, input, output }: Operation): readonly Acces
 }
 
 /**
- * Returns a string that describes the shape of a value. Objects with different fields have different shapes, and so do
- * transactions with different steps.
+ * Returns a string that describes the shape of a value. Objects differ in shape if their fields or the shapes of their
+ * fields do, lists if the shapes of their elements do, and transactions if their steps do.
  */
-function formOf(value: unknown): string {
+function formOf(value: unknown, depth = FORM_DEPTH): string {
   if (typeof value === 'bigint') return 'number';
   if (value === null) return 'null';
-  if (typeof value !== 'object') return typeof value;
-  if (!Array.isArray(value)) return `{${Object.keys(value).toSorted().join()}}`;
-  return isSteps(value, true) ? `steps ${value.map(([name]: readonly unknown[]) => name).join()}` : 'list';
+  if (typeof value !== 'object' || depth === 0) return typeof value;
+  const inner = (part: unknown): string => formOf(part, depth - 1);
+  if (!Array.isArray(value)) {
+    const fields = Object.entries(value).map(([name, field]) => `${name}:${inner(field)}`);
+    return `{${fields.toSorted().join()}}`;
+  }
+  if (isSteps(value, true)) return `steps ${value.map(([name]: readonly unknown[]) => name).join()}`;
+  return `[${[...new Set(value.map(inner))].toSorted().join()}]`;
 }

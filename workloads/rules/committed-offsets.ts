@@ -1,14 +1,15 @@
 import {
   anomaly,
   asKey,
-  extent,
-  print,
   atTime,
+  defineChecker,
+  extent,
+  forms,
+  phrase,
+  print,
+  printed,
   subject,
   verdictFrom,
-  defineChecker,
-  phrase,
-  printed,
 } from 'knossos-js/authoring';
 import type { Anomaly, Checker, Verdict, History, Operation, Operations } from 'knossos-js';
 
@@ -29,7 +30,13 @@ import type { Anomaly, Checker, Verdict, History, Operation, Operations } from '
 export function committedOffsets<Ops extends Operations = Operations>(): Checker<Ops> {
   return defineChecker({
     name: 'committed offsets',
-    operations: ['append', 'read', 'commit', 'resume'],
+    operations: {
+      append: { ...forms.ADD, isUpdate: false },
+      read: forms.READ_ALL,
+      commit: forms.WITHOUT_RESULT,
+      resume: forms.READ_ALL,
+    },
+    excusable: 'same key',
     bytesPerOperation: 200,
     isSafety: true,
     check,

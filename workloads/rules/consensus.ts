@@ -10,19 +10,20 @@ import {
   type Operations,
 } from 'knossos-js';
 import {
+  asKey,
   decode,
   defineChecker,
+  explained,
   extentsByKind,
   FAIL,
+  forms,
   INFO,
   OK,
+  passive,
+  phrase,
   print,
   rowsByKey,
   withPossibleStates,
-  phrase,
-  asKey,
-  explained,
-  passive,
 } from 'knossos-js/authoring';
 import { verdictOn } from './verdict-on.ts';
 
@@ -43,7 +44,15 @@ import { verdictOn } from './verdict-on.ts';
 export function consensus<Ops extends Operations = Operations>(): Checker<Ops> {
   return defineChecker({
     name: 'consensus',
-    operations: ['propose', 'learned'],
+    operations: {
+      propose: {
+        values: ({ input, output }) => [
+          ['written', input],
+          ['read', output],
+        ],
+      },
+      learned: forms.READ,
+    },
     bytesPerOperation: 100,
     isSafety: true,
     check,

@@ -1,15 +1,16 @@
 import {
   anomaly,
-  extent,
   atTime,
   clientName,
+  defineChecker,
   duration,
+  extent,
+  forms,
   keyPhrase,
+  passive,
+  phrase,
   subject,
   verdictFrom,
-  defineChecker,
-  phrase,
-  passive,
 } from 'knossos-js/authoring';
 import type { Anomaly, Checker, Verdict, History, Key, Operation, Operations } from 'knossos-js';
 
@@ -46,7 +47,13 @@ export function leases<Ops extends Operations = Operations>({
 }: LeasesOptions = {}): Checker<Ops> {
   return defineChecker({
     name: 'leases',
-    operations: ['grant', 'renew', 'list', 'settled'],
+    operations: {
+      grant: { output: forms.NUMBER },
+      renew: { output: forms.anyOf(forms.NUMBER, forms.exactly(false)) },
+      list: { output: forms.listOf(forms.NAME) },
+      settled: { output: forms.listOf(forms.NAME) },
+    },
+    excusable: 'all',
     bytesPerOperation: 300,
     isSafety: true,
     check: (history) => check(history, withinMs),

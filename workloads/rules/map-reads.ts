@@ -5,6 +5,7 @@ import {
   clientName,
   defineChecker,
   extent,
+  forms,
   keyPhrase,
   print,
   rowsByKey,
@@ -34,7 +35,7 @@ export function mapReads<Ops extends Operations = Operations>({
 }: MapReadsOptions = {}): Checker<Ops> {
   return defineChecker({
     name: 'map reads',
-    operations: { read: {}, write: { isUpdate: true }, delete: { isUpdate: true } },
+    operations: { read: forms.READ, write: forms.WRITE, delete: forms.UPDATE },
     bytesPerOperation: 200,
     isSafety: true,
     check: (history) => check(history, mayVanish),

@@ -9,16 +9,17 @@ import type {
   Operations,
 } from 'knossos-js';
 import {
+  atTime,
+  defineChecker,
+  duration,
+  EXPLAINED_PER_KIND,
   extent,
+  firstWhere,
+  forms,
   groupBy,
   histogram,
   quantiles,
-  atTime,
-  duration,
   verdictFrom,
-  defineChecker,
-  firstWhere,
-  EXPLAINED_PER_KIND,
 } from 'knossos-js/authoring';
 
 export interface MembershipOptions {
@@ -55,7 +56,12 @@ export function membership<Ops extends Operations = Operations>({
     throw new RangeError(`withinMs must be a non-negative number of milliseconds, not ${withinMs}`);
   return defineChecker({
     name: 'membership',
-    operations: ['members', 'silence', 'settled'],
+    operations: {
+      members: { output: forms.listOf(forms.NAME) },
+      silence: forms.WITHOUT_RESULT,
+      settled: { output: forms.listOf(forms.NAME) },
+    },
+    excusable: 'all',
     bytesPerOperation: 400,
     check: (history, context) => check(history, withinMs * 1e6, context),
   });

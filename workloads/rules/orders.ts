@@ -1,19 +1,27 @@
 import type { Anomaly, Checker, Verdict, History, Key, Operation, Operations } from 'knossos-js';
 import {
-  extentsByKind,
   anomaly,
   atTime,
   clientName,
   count,
-  duration,
-  subject,
-  rowsByKey,
   defineChecker,
+  duration,
   examplesOf,
-  verdictFrom,
+  extentsByKind,
+  forms,
   passive,
+  rowsByKey,
+  subject,
+  verdictFrom,
 } from 'knossos-js/authoring';
 import { DEFAULT_WITHIN_MS, type SettlingOptions } from './settling.ts';
+
+const STATUS = forms.tupleOf({
+  state: forms.exactly('unknown', 'pending', 'confirmed', 'cancelled'),
+  paid: forms.NUMBER,
+  shipped: forms.NUMBER,
+  held: forms.NUMBER,
+});
 
 /**
  * Returns a checker that verifies that orders, payments and stock eventually agree, although separate services record
@@ -43,7 +51,8 @@ export function orders<Ops extends Operations = Operations>({
 }: SettlingOptions = {}): Checker<Ops> {
   return defineChecker({
     name: 'orders',
-    operations: ['order', 'status', 'settled'],
+    operations: { order: forms.WITHOUT_RESULT, status: { output: STATUS }, settled: { output: STATUS } },
+    excusable: 'all',
     bytesPerOperation: 250,
     isSafety: true,
     check: (history) => check(history, withinMs),

@@ -1,3 +1,7 @@
+import { descriptionOf } from 'knossos-js/authoring';
+import { expect, test } from 'vitest';
+import { checkers } from '../../checkers/src/named-checkers.ts';
+import type { CheckerCase } from '../../checkers/src/testing/checker-cases.ts';
 import { lockHistory } from '../../checkers/src/testing/lock-history.ts';
 import { testNeutralChanges } from '../../checkers/src/testing/metamorphic.ts';
 import {
@@ -10,6 +14,8 @@ import {
 } from '../../checkers/src/testing/mutations.ts';
 import { objectHistory, type SimulatedObject } from '../../checkers/src/testing/object-history.ts';
 import * as objects from '../../checkers/src/testing/objects.ts';
+import { assertNoAccusation } from '../../checkers/src/testing/unexpected-forms.ts';
+import * as rules from './index.ts';
 import { atomicCommit, consensus, membership, mutualExclusion, orders, placement } from './index.ts';
 
 const NODES = 5;
@@ -18,7 +24,7 @@ const history =
   (operations: number, seed = 1) =>
     objectHistory({ operations, clients: 10, seed, ...overrides }, make(operations));
 
-testNeutralChanges([
+const cases = [
   { name: 'consensus', checker: consensus(), history: history(objects.consensusInstances, { nodes: NODES }) },
   {
     name: 'atomic commit',
@@ -41,7 +47,24 @@ testNeutralChanges([
     checker: mutualExclusion(),
     history: (operations, seed = 1) => lockHistory({ operations, clients: 10, seed, owned: true }),
   },
-]);
+] satisfies CheckerCase[];
+
+testNeutralChanges(cases);
+
+test.each(cases)(
+  '$name: an answer of an unexpected form is not a violation',
+  ({ checker, history: generate }) => assertNoAccusation([checker], (seed) => generate(72, seed)),
+);
+
+test('every included checker says what it expects as the result of each operation', () => {
+  const all = [...checkers.values(), ...Object.values(rules)].map((make) => descriptionOf(make()));
+  const undeclared = all.flatMap(({ id, operations = { '*': {} } }) =>
+    Object.entries(operations).flatMap(([name, { output, values, isUpdate }]) =>
+      output || values || isUpdate ? [] : `${id}: ${name}`,
+    ),
+  );
+  expect(undeclared).toEqual([]);
+});
 
 testViolations([
   {

@@ -7,6 +7,7 @@ import {
   type Verdict,
 } from 'knossos-js';
 import { describe, expect, test } from 'vitest';
+import { assertNoAccusation } from '../../checkers/src/testing/unexpected-forms.ts';
 import { seeded } from '../../harness/random.ts';
 import type { Workload } from '../../harness/workload.ts';
 import { generatorOf, simulate, type Reference } from './simulate.ts';
@@ -80,6 +81,12 @@ export function workloadConformance<Ops extends Operations, Options extends obje
         expect({ what, occurred: occurred(history) }).toEqual({ what, occurred: true });
     });
 
+    test('an answer of an unexpected form is not a violation', () =>
+      assertNoAccusation(
+        workload.checkers(options, models),
+        (seed) => readJsonl<Ops>(run(seed, reference(), undefined, Math.min(operations, 200))).history,
+      ));
+
     test.each(Object.keys(mistakes))('finds a violation if: %s', async (name) => {
       const { history } = readJsonl<Ops>(run(1, mistakes[name]?.()));
       expect((await check(history)).map(({ valid }) => valid)).toContain(false);
@@ -94,9 +101,10 @@ export function workloadConformance<Ops extends Operations, Options extends obje
   }
 
   /** Runs the main phase and then the final phase against the same object, and returns the history. */
-  function run(seed: number, object = reference(), only?: 'final'): string {
+  function run(seed: number, object = reference(), only?: 'final', length = operations): string {
     const generator = generatorOf(workload.main(options, seeded(seed).fork('main')));
-    const main = only === 'final' ? [] : simulate(generator, object, { ...settings, seed });
+    const main =
+      only === 'final' ? [] : simulate(generator, object, { ...settings, seed, operations: length });
     const source = workload.final?.(options, seeded(seed).fork('final'), only ? undefined : generator);
     const final =
       source === undefined ? [] : simulate(source, object, { ...settings, seed, operations: 10_000 });

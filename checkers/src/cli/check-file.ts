@@ -25,7 +25,7 @@ import type { CheckerDescription, MalformedOperation } from '../checker-descript
 import { descriptionOf } from '../define-checker.ts';
 import { checkersFor, modelsOfType, needsType } from './choose-checkers.ts';
 import { listOfModels } from './model-names.ts';
-import { answeredWithFalse, unlikeWritten, withNullForNothing } from '../unlike-written.ts';
+import { answeredWithFalse, withNullForNothing } from '../unlike-written.ts';
 import { readContents } from './read-contents.ts';
 import type { MappedVerdict } from './describe-map.ts';
 import { UsageError } from './errors.ts';
@@ -161,12 +161,8 @@ export async function checkFile(path: string, given: CheckFileOptions = {}): Pro
     const { isMapDeferred, ...found } = await check(history, checker, share);
     if (isMapDeferred && found.valid === true) deferred.push(i);
     const description = descriptionOf(checker);
-    if (found.valid !== true && unsupportedOperations(history, description).length === 0) {
-      if (found.valid === 'unknown') rejectMalformed(history, description, contents, place);
-      const unlike = options.checker ? undefined : unlikeWritten(history);
-      const advice = description.hasInitialValue && FORMATS[format].takesInitial ? INITIAL_ADVICE : '';
-      if (unlike) reject(unlike, `for the model ${description.id}${advice}`, history, contents, place);
-    }
+    if (found.valid === 'unknown' && unsupportedOperations(history, description).length === 0)
+      rejectMalformed(history, description, contents, place);
     verdicts.push(found);
   }
   const verdict = combineAll(verdicts);
@@ -370,7 +366,11 @@ function rejectMalformed(
   place: Place,
 ): void {
   const [malformed] = malformedOperations(history, description);
-  if (malformed) reject(malformed, `for the model ${description.id}`, history, contents, place);
+  if (!malformed) return;
+  const mayBeInitial =
+    malformed.isUnlikeWritten && description.hasInitialValue && FORMATS[place.format].takesInitial;
+  const reason = `for the model ${description.id}${mayBeInitial ? INITIAL_ADVICE : ''}`;
+  reject(malformed, reason, history, contents, place);
 }
 
 function reject(

@@ -1,7 +1,7 @@
 import type { History, Key } from '../history.ts';
 import { INFO } from '../history/outcome-codes.ts';
 import { canonical } from '../history/values.ts';
-import { stepsIn } from '../supported-operations.ts';
+import { stepsIn } from '../forms.ts';
 
 interface CasOperation {
   readonly id: number;

@@ -1,13 +1,26 @@
 /** Defines and validates the steps that the checkers accept in transactions on registers and lists. */
 import type { CheckerDescription, MalformedOperation, Signatures } from '../checker-description.ts';
-import { isMissing, LIST, orNone, PUT, UPDATE } from '../forms.ts';
+import {
+  ADD,
+  BOOLEAN,
+  isMissing,
+  LIST,
+  orNone,
+  PUT,
+  READ,
+  stepsIn,
+  TRANSACTION,
+  UPDATE,
+  WRITE,
+  type Step,
+} from '../forms.ts';
 import type { History, Key, Operation } from '../history.ts';
 import { FAIL } from '../history/outcome-codes.ts';
 import { UNKNOWN_CALL_TIME } from '../history/format/missing-calls.ts';
 import { canonical } from '../history/values.ts';
 import { SUMMAND } from '../linearizable/models/counter.ts';
 import { CAS_REGISTER } from '../linearizable/models/register.ts';
-import { mismatches, stepsIn, type Mismatch, type Step } from '../supported-operations.ts';
+import { mismatches, type Mismatch } from '../supported-operations.ts';
 import type { Level } from './levels.ts';
 
 const READS: readonly unknown[] = ['r', 'read'];
@@ -19,7 +32,7 @@ const WRITES: readonly unknown[] = [...REGISTER_STEPS, 'a', 'append'];
  * with one step.
  */
 export const OF_TRANSACTIONS: Omit<CheckerDescription, 'id'> = {
-  operations: { txn: {}, ...CAS_REGISTER, append: UPDATE },
+  operations: { txn: TRANSACTION, ...CAS_REGISTER, append: ADD },
   takesSteps: true,
   excusable: 'all',
   *findMalformed(history) {
@@ -34,7 +47,7 @@ export const OF_TRANSACTIONS: Omit<CheckerDescription, 'id'> = {
 const COLLECTION_OPERATIONS: Signatures = {
   add: PUT,
   remove: PUT,
-  contains: { output: { matches: (value) => typeof value === 'boolean', description: 'true or false' } },
+  contains: { output: BOOLEAN },
   increment: { ...UPDATE, input: orNone(SUMMAND) },
   decrement: { ...UPDATE, input: orNone(SUMMAND) },
 };
@@ -47,8 +60,8 @@ export const OF_SESSIONS: Omit<CheckerDescription, 'id'> = {
   ...OF_TRANSACTIONS,
   operations: {
     ...OF_TRANSACTIONS.operations,
-    get: {},
-    put: UPDATE,
+    get: READ,
+    put: WRITE,
     delete: { ...UPDATE, input: { matches: isMissing, description: 'a delete without a value' } },
     ...COLLECTION_OPERATIONS,
   },
@@ -107,6 +120,11 @@ const AS_REGISTER: ReadonlyMap<string, string> = new Map([
  */
 export function malformedTransactions(history: History): Iterable<MalformedOperation> {
   return mismatches(history, (operation) => findStepMismatch(operation, WRITES), 'txn');
+}
+
+/** Like {@link malformedTransactions}, but also examines other operations whose input is a list of steps. */
+export function malformedSteps(history: History): Iterable<MalformedOperation> {
+  return mismatches(history, (operation) => findStepMismatch(operation, WRITES));
 }
 
 /** Like {@link malformedTransactions}, but also treats appends as malformed. */

@@ -7,7 +7,7 @@ import {
   type Key,
   type Operations,
 } from 'knossos-js';
-import { extentsByKind, defineChecker, withPossibleStates, passive } from 'knossos-js/authoring';
+import { defineChecker, extentsByKind, forms, passive, withPossibleStates } from 'knossos-js/authoring';
 import { agreement, effects, stability, termination, validity } from './rules.ts';
 import { decisionFrom } from './decision.ts';
 import { inDoubtPeriods, type InDoubtPeriod } from './in-doubt.ts';
@@ -25,6 +25,11 @@ const RULES: readonly (readonly [
   ['all or nothing', effects],
   ['termination (AC5)', termination],
 ];
+
+const STATE = forms.exactly('unknown', 'prepared', 'commit', 'abort');
+const REPORT = {
+  output: forms.anyOf(forms.tupleOf({ state: STATE, value: forms.orNone(forms.NUMBER) }), STATE),
+};
 
 /**
  * Returns a checker for atomic commitment, as defined by Bernstein, Hadzilacos and Goodman (1987, chapter 7). It
@@ -57,7 +62,8 @@ export function atomicCommit<Ops extends Operations = Operations>({
   return defineChecker({
     name: 'atomic commitment',
     id: 'atomic-commit',
-    operations: ['transact', 'outcome', 'settled'],
+    operations: { transact: { output: forms.exactly('commit', 'abort') }, outcome: REPORT, settled: REPORT },
+    excusable: 'same key',
     bytesPerOperation: 250,
     isSafety: true,
     check: (history) => check(history, withinMs),

@@ -1,7 +1,8 @@
 import * as fc from 'fast-check';
 import { check, tabulate, type Disturbance, type History, type Outcome, type Verdict } from 'knossos-js';
 import { describe, expect, test } from 'vitest';
-import { runs } from '../../../checkers/src/linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs } from '../../../checkers/src/linearizable/testing/reference-comparison.ts';
+import { assertNoAccusation } from '../../../checkers/src/testing/unexpected-forms.ts';
 import { DEFAULT_PROMISES, jobs, type JobPromises } from './jobs.ts';
 import type { RecordedJob } from './lifecycles.ts';
 import { isExplained } from './testing/brute-force.ts';
@@ -154,6 +155,28 @@ test('a job may start after its cancel only if a worker may have taken it before
   expect(await outcomeOf(steps, { backoff: 1000 })).toBe('cancelled job ran');
   expect(await outcomeOf(steps, { backoff: 0 })).toBe('valid');
   expect(await outcomeOf(steps, { backoff: 1000 }, fault(3010, 3020, ['w2']))).toBe('valid');
+});
+
+test.for([
+  [3100, 'cancelled job ran'],
+  [5500, 'unknown'],
+] as const)('a job that is cancelled in its attempt at %i ms must not be retried', async ([at, expected]) => {
+  const steps = [j0, attempt(at, at + 200, 'j0', 'w1', 'failed'), cancel(at + 50, at + 55, 'j0')];
+  const retried = [...steps, attempt(at + 300, at + 310, 'j0')];
+  expect(await outcomeOf(steps)).toBe('valid');
+  expect(await outcomeOf(retried)).toBe(expected);
+  expect(await outcomeOf(retried, {}, fault(at, at + 100, ['w1']))).toBe('valid');
+});
+
+test('an answer of an unexpected form is not a violation', () => {
+  const steps = [
+    add(0, 10, [{ id: 'a' }, { id: 'b' }]),
+    attempt(20, 30, 'a', 'w1', 'failed'),
+    cancel(20, 30, 'b'),
+    cancel(35, 38, 'a', false),
+    attempt(40, 50, 'a'),
+  ];
+  return assertNoAccusation([jobs()], () => historyOf([...steps, ...PROBE]));
 });
 
 test('a retry without its backoff prevents a pass even if the job is older than the lease', async () => {
@@ -312,6 +335,16 @@ describe('compared with a search through all executions of a correct queue', () 
     );
   });
 
+  test('without faults, a history that needs the end of a lease as its explanation does not pass', async () => {
+    await fc.assert(
+      fc.asyncProperty(histories(true), promises([50, 250], ['after-faults']), async (steps, promised) => {
+        const { valid } = await judge(steps, promised);
+        expect(valid !== true || isExplained(historyOf(steps), { ...promised, lease: Infinity })).toBe(true);
+      }),
+      { numRuns: runs(300) },
+    );
+  });
+
   test('if all outcomes are known and no lease ends, exactly the other histories are violations', async () => {
     const seen = new Set<unknown>();
     await fc.assert(
@@ -322,6 +355,8 @@ describe('compared with a search through all executions of a correct queue', () 
       }),
       { numRuns: runs(300) },
     );
-    expect([...seen]).toEqual(expect.arrayContaining([true, false]));
+    onFixedSeed(() => {
+      expect([...seen]).toEqual(expect.arrayContaining([true, false]));
+    });
   });
 });

@@ -17,8 +17,10 @@ import {
   examplesOf,
   extentsByKind,
   firstWhere,
+  forms,
   isCloseTo,
   verdictFrom,
+  type Form,
   type Occasion,
 } from 'knossos-js/authoring';
 import { idleWorkers } from './idle-workers.ts';
@@ -43,6 +45,11 @@ export const DEFAULT_PROMISES: JobPromises = {
   lease: 2000,
   backoff: 0,
   within: 30_000,
+};
+
+const JOB: Form = {
+  matches: (job) => typeof job === 'object' && job !== null && 'id' in job,
+  description: 'a job with an id',
 };
 
 /**
@@ -72,7 +79,12 @@ export const DEFAULT_PROMISES: JobPromises = {
 export function jobs<Ops extends Operations = Operations>(promises: Partial<JobPromises> = {}): Checker<Ops> {
   return defineChecker({
     name: 'jobs',
-    operations: ['add', 'cancel', 'attempt'],
+    operations: {
+      add: { ...forms.WITHOUT_RESULT, input: forms.listOf(JOB) },
+      cancel: { output: forms.BOOLEAN },
+      attempt: { output: forms.exactly('done', 'failed') },
+    },
+    excusable: 'all',
     bytesPerOperation: 600,
     check: (history, context) =>
       new JobCheck(history, { ...DEFAULT_PROMISES, ...promises }, context).verdict(),
@@ -367,12 +379,12 @@ class JobCheck {
         if (!due.isDoubtful) return;
       }
       const waiting = cancel && this.#dueAfter(lifecycle, attempt, cancel.returnTime);
-      if (cancel && waiting && !waiting.isDoubtful) {
-        const explanation = `${started(attempt)}, although it had been cancelled${atTime(cancel.returnTime)}. No worker could have taken it before then, because ${waiting.why}.`;
-        this.#anomalies.push(
+      if (cancel && waiting) {
+        const explanation = `${started(attempt)}, although it had been cancelled${atTime(cancel.returnTime)}. No worker ${waiting.isDoubtful ? 'should' : 'could'} have taken it before then, because ${waiting.why}.`;
+        (waiting.isDoubtful ? this.#doubts : this.#anomalies).push(
           anomalyOf('cancelled job ran', id, [add, waiting.cause, cancel], attempt, explanation),
         );
-        return;
+        if (!waiting.isDoubtful) return;
       }
     }
   }

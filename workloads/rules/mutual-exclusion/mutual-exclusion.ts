@@ -1,15 +1,16 @@
 import {
   anomaly,
+  atTime,
+  clientName,
+  defineChecker,
+  duration,
   extent,
   extentsByKind,
-  atTime,
-  duration,
+  forms,
   keyPhrase,
-  clientName,
-  subject,
-  defineChecker,
-  phrase,
   passive,
+  phrase,
+  subject,
 } from 'knossos-js/authoring';
 import {
   combine,
@@ -41,6 +42,12 @@ export interface MutualExclusionOptions {
   readonly recoveryMs?: number;
 }
 
+const TOKEN = forms.orNone(forms.NUMBER);
+const GRANT = forms.tupleOf({
+  token: TOKEN,
+  lease: forms.orNone(forms.anyOf(forms.NUMBER, forms.exactly('renewed'))),
+});
+
 /**
  * Returns a checker for a lock service, as observed by its clients.
  *
@@ -64,7 +71,12 @@ export function mutualExclusion<Ops extends Operations = Operations>(
 ): Checker<Ops> {
   return defineChecker({
     name: 'mutual exclusion',
-    operations: ['acquire', 'release', 'use'],
+    operations: {
+      acquire: { output: forms.anyOf(forms.BOOLEAN, TOKEN, GRANT) },
+      release: forms.WITHOUT_RESULT,
+      use: { output: forms.orNone(forms.exactly(true, false, 'lost')) },
+    },
+    excusable: 'all',
     bytesPerOperation: 300,
     isSafety: true,
     check: (history) => check(history, options),

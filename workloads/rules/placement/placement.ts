@@ -1,4 +1,4 @@
-import { anomaly, extent, atTime, clientName, subject, defineChecker } from 'knossos-js/authoring';
+import { anomaly, atTime, clientName, defineChecker, extent, forms, subject } from 'knossos-js/authoring';
 import {
   combine,
   type Anomaly,
@@ -42,6 +42,11 @@ const isTolerated = (count: number, mean: number, factor: number): boolean =>
   count <= factor * mean + TOLERATED_DEVIATIONS * Math.sqrt(mean) ||
   count - mean - count * Math.log(count / mean) > Math.log(BY_CHANCE);
 
+const { NUMBER } = forms;
+const NAMES = forms.listOf(forms.NAME);
+const RESIZED = forms.tupleOf({ before: NUMBER, after: NUMBER, moved: NUMBER, total: NUMBER });
+const OWNED = forms.tupleOf({ epoch: NUMBER, members: NAMES, keys: NAMES });
+
 /**
  * Returns a checker for the distribution of keys over the members of a cluster, as members join and leave. Each
  * membership change begins a new epoch.
@@ -62,7 +67,13 @@ const isTolerated = (count: number, mean: number, factor: number): boolean =>
 export function placement<Ops extends Operations = Operations>(options: PlacementOptions = {}): Checker<Ops> {
   return defineChecker({
     name: 'placement',
-    operations: ['read', 'write', 'resize', 'owned'],
+    operations: {
+      read: forms.WITHOUT_RESULT,
+      write: forms.WITHOUT_RESULT,
+      resize: { output: RESIZED },
+      owned: { output: OWNED },
+    },
+    excusable: 'all',
     bytesPerOperation: 100,
     check: (history) => check(history, options),
   });

@@ -3,6 +3,7 @@ import { check, tabulate, type History, type HistoryEvent, type Verdict } from '
 import { describe, expect, test } from 'vitest';
 import { runs, unlimited } from '../../../checkers/src/linearizable/testing/reference-comparison.ts';
 import { historyFromPicture } from '../../../checkers/src/testing/history-from-picture.ts';
+import { assertNoAccusation } from '../../../checkers/src/testing/unexpected-forms.ts';
 import { isExplained } from './testing/brute-force.ts';
 import type { Beginning, WatchEvent } from './watchers.ts';
 import { watches, type WatchesOptions } from './watches.ts';
@@ -360,4 +361,29 @@ test.each([
     `A |─ watch → [] ─| |─ x: write 1 ─${middle}| |─ x: write 3 ─| |─ watch → [["x",3]] ─|`,
   );
   expect((await judge(history)).anomalies).toMatchObject([{ kind }]);
+});
+
+test('an answer of an unexpected form is not a violation', () => {
+  const operations = [
+    ['watch', undefined, undefined, []],
+    ['write', 'x', 1, undefined],
+    ['write', 'y', 2, undefined],
+    ['delete', 'x', undefined, undefined],
+    [
+      'watch',
+      undefined,
+      undefined,
+      [
+        ['x', 1],
+        ['y', 2],
+        ['x', null],
+      ],
+    ],
+    ['read', 'y', undefined, 2],
+  ] as const;
+  const events = operations.flatMap(([f, key, input, output]) => [
+    { process: 0, type: 'invoke' as const, f, key, value: input },
+    { process: 0, type: 'ok' as const, f, key, value: output },
+  ]);
+  return assertNoAccusation([watches()], () => tabulate(events).history);
 });

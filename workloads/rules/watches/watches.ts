@@ -1,4 +1,12 @@
-import { defineChecker, examplesOf, extent, extentsByKind, print, verdictFrom } from 'knossos-js/authoring';
+import {
+  defineChecker,
+  examplesOf,
+  extent,
+  extentsByKind,
+  forms,
+  print,
+  verdictFrom,
+} from 'knossos-js/authoring';
 import type { Anomaly, CheckContext, Checker, History, Operations, Verdict } from 'knossos-js';
 import { Agreement } from './agreement.ts';
 import { deletionWithoutCause, eventWithoutCause, unwrittenReads } from './causes.ts';
@@ -79,9 +87,7 @@ const isEventList = (value: unknown): boolean =>
   Array.isArray(value) &&
   value.every(
     (event: unknown) =>
-      Array.isArray(event) &&
-      (typeof event[0] === 'string' || isNumber(event[0])) &&
-      (event[1] === null || isNumber(event[1])),
+      Array.isArray(event) && forms.NAME.matches(event[0]) && (event[1] === null || isNumber(event[1])),
   );
 
 const EFFECTS = {

@@ -14,7 +14,7 @@ import { unexplainedRead } from './earlier-reads.ts';
 import { readableNodes, replicaOf, replicasOf, withReadsFrom, type Replicas } from './replicas.ts';
 import { verdictFrom, anomaly, examplesOf, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
-import { isMissing, UPDATE } from '../../forms.ts';
+import { ADD, isMissing, UPDATE, WITHOUT_RESULT } from '../../forms.ts';
 import { CAS_REGISTER } from '../../linearizable/models/register.ts';
 
 const DELETE = { ...UPDATE, input: { matches: isMissing, description: 'a delete without a value' } };
@@ -62,10 +62,10 @@ export function convergence({ withinMs = 0 }: ConvergenceOptions = {}): Checker 
     operations: {
       ...CAS_REGISTER,
       delete: DELETE,
-      append: UPDATE,
-      add: UPDATE,
+      append: ADD,
+      add: ADD,
       remove: UPDATE,
-      broadcast: {},
+      broadcast: { ...ADD, ...WITHOUT_RESULT, isUpdate: false },
     },
     excusable: 'same key',
     bytesPerOperation: 100,

@@ -1,3 +1,4 @@
+import type { StoredValue } from '../../checker-description.ts';
 import type { Operation } from '../../history.ts';
 import { canonical } from '../../history/values.ts';
 import { isMissing } from '../../forms.ts';
@@ -71,6 +72,15 @@ export function stepsOfLog(operation: Operation): readonly LogStep[] {
     return [{ f: 'send', key: logOf(operation), entry: { offset: undefined, value: input } }];
   const isKnown = outcome === 'ok' && output !== undefined;
   return logSteps(isKnown ? output : input, isKnown) ?? [];
+}
+
+/** Returns the entries that an operation sends or polls. */
+export function valuesOfLog(operation: Operation): StoredValue[] {
+  return stepsOfLog(operation).flatMap((step): StoredValue[] =>
+    step.f === 'send'
+      ? [['added', step.entry.value]]
+      : [...step.entries.values()].flat().map(({ value }) => ['found', value]),
+  );
 }
 
 /** Returns the name of the log that an `append` or a `read` acts on. */

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { HistoryEvent } from '../../history.ts';
-import { runs, unlimited } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs, unlimited } from '../../linearizable/testing/reference-comparison.ts';
 import { tabulate } from '../../history/tabulate.ts';
 import { readHistory } from '../../history/format/read-history.ts';
 import { describeExtent } from '../../extent.ts';
@@ -208,7 +208,9 @@ test('logs are judged as by trying all orders', async () => {
     }),
     { numRuns: runs(200) },
   );
-  expect([...answers].toSorted()).toEqual([false, true, 'unknown']);
+  onFixedSeed(() => {
+    expect([...answers].toSorted()).toEqual([false, true, 'unknown']);
+  });
 });
 
 /** Builds a history in which client 0 sends 5, 6 and 7, leaving offset 2 unused, and then client 1 polls. */
@@ -359,4 +361,39 @@ test('concurrent transactions are valid if they can commit in some order, each a
     ),
     { numRuns: runs(200) },
   );
+});
+
+test.each([
+  [':ok', '[:send 1 [0 10]] [:send 1 [1 11]]', '[0 10] [1 11]', true],
+  [':ok', '[:send 1 [1 10]] [:send 1 [0 11]]', '[0 11] [1 10]', false],
+  [':ok', '[:send 1 [1 10]] [:send 1 [0 11]]', '', false],
+  [':ok', '[:send 1 10] [:send 1 11]', '[0 10] [1 11]', true],
+  [':ok', '[:send 1 10] [:send 1 11]', '[0 11] [1 10]', false],
+  [':info', '[:send 1 10] [:send 1 11]', '[0 10] [1 11]', true],
+  [':info', '[:send 1 10] [:send 1 11]', '[0 11] [1 10]', false],
+])('the sends of a transaction keep their order: %s %s, polled as %s', async (type, sent, polled, valid) => {
+  const { history } = readHistory(`
+    [0 :invoke :txn [[:send 1 10] [:send 1 11]]] [0 ${type} :txn [${sent}]]
+    [1 :invoke :poll [[:poll]]] [1 :ok :poll [[:poll {1 [${polled}]}]]]`);
+  const verdict = await log().check(history, unlimited());
+  expect([verdict.valid, verdict.anomalies[0]?.kind]).toEqual([
+    valid,
+    valid ? undefined : 'reordered entries',
+  ]);
+});
+
+test.each([
+  ['[:send 1 10] [:poll]', '[:send 1 [0 10]] [:poll {1 [[1 11]]}]', undefined],
+  [
+    '[:poll] [:send 1 10]',
+    '[:poll {1 [[1 11]]}] [:send 1 [0 10]]',
+    'Client 0 sent 10 to log 1 after it had polled 11 in the same transaction, but 10 has the earlier offset.',
+  ],
+])('a send follows the entries that its transaction has polled: %s', async (input, output, explanation) => {
+  const { history } = readHistory(`
+    [0 :invoke :txn [${input}]] [1 :invoke :send [[:send 1 11]]]
+    [1 :ok :send [[:send 1 [1 11]]]] [0 :ok :txn [${output}]]
+    [2 :invoke :poll [[:poll]]] [2 :ok :poll [[:poll {1 [[0 10] [1 11]]}]]]`);
+  const { valid, anomalies } = await log().check(history, unlimited());
+  expect([valid, anomalies[0]?.explanation]).toEqual([explanation === undefined, explanation]);
 });

@@ -7,18 +7,19 @@ import { clientName, count, subject } from '../../phrases.ts';
 import { canonical, decode } from '../../history/values.ts';
 import {
   assignmentOf,
+  findLogMismatch,
+  isLogTransaction,
   logOf,
   stepsOfLog,
+  valuesOfLog,
   type Assignment,
   type Entry,
   type Offset,
-  findLogMismatch,
-  isLogTransaction,
 } from './log-steps.ts';
 import { uncommittedPolls } from './uncommitted-polls.ts';
 import { verdictFrom, anomaly } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
-import { LIST, orNone } from '../../forms.ts';
+import { READ_ALL, WITHOUT_RESULT } from '../../forms.ts';
 import { mismatches } from '../../supported-operations.ts';
 
 /**
@@ -42,8 +43,9 @@ import { mismatches } from '../../supported-operations.ts';
  * saw the later entry had read the log from the beginning. Any other entry that no poll returned, which Jepsen calls
  * unseen, makes the verdict `unknown`.
  *
- * The sends of different transactions may interleave, but see {@link uncommittedPolls}. The check takes linear time,
- * apart from sorting the offsets.
+ * The steps of one transaction take effect in order, so a send must get a later offset than the entries that the
+ * transaction has already sent to that log or polled from it. The sends of different transactions may interleave, but
+ * see {@link uncommittedPolls}. The check takes linear time, apart from sorting the offsets.
  */
 export function log(): Checker {
   return defineChecker({
@@ -51,15 +53,15 @@ export function log(): Checker {
     // These are the operations of the workload `log` and of Jepsen's Kafka tests. `append` is not declared as a pure
     // update, because its result, the position of the new entry, carries information.
     operations: {
-      append: {},
-      read: { output: orNone(LIST) },
-      send: {},
-      poll: {},
-      txn: {},
-      assign: {},
-      subscribe: {},
-      crash: {},
-      'debug-topic-partitions': {},
+      append: { values: valuesOfLog },
+      read: READ_ALL,
+      send: { values: valuesOfLog },
+      poll: { values: valuesOfLog },
+      txn: { values: valuesOfLog },
+      assign: WITHOUT_RESULT,
+      subscribe: WITHOUT_RESULT,
+      crash: WITHOUT_RESULT,
+      'debug-topic-partitions': WITHOUT_RESULT,
     },
     findMalformed: (history) => mismatches(history, findLogMismatch),
     excusable: 'all',
@@ -177,6 +179,8 @@ class Affected {
 
 interface Send {
   readonly op: Operation;
+  /** The index of the send among the steps of the operation. */
+  readonly step: number;
   readonly key: string;
   readonly entry: Entry;
 }
@@ -184,6 +188,8 @@ interface Send {
 /** The entries that one poll returned from one log. */
 interface Batch {
   readonly op: Operation;
+  /** The index of the poll among the steps of the operation. */
+  readonly step: number;
   readonly key: string;
   readonly entries: readonly Entry[];
   /**
@@ -201,8 +207,8 @@ interface Position {
 }
 
 function sendsOf(op: Operation): Send[] {
-  return stepsOfLog(op).flatMap((step) =>
-    step.f === 'send' ? { op, key: step.key, entry: step.entry } : [],
+  return stepsOfLog(op).flatMap((step, i) =>
+    step.f === 'send' ? { op, step: i, key: step.key, entry: step.entry } : [],
   );
 }
 
@@ -247,7 +253,7 @@ class Consumers {
     if (outcome !== 'ok') return [];
     if (f === 'read') return this.#readWhole(op);
     const batches: Batch[] = [];
-    for (const step of stepsOfLog(op)) {
+    for (const [i, step] of stepsOfLog(op).entries()) {
       if (step.f !== 'poll') continue;
       for (const [key, entries] of step.entries) {
         const last = entries.at(-1);
@@ -255,7 +261,7 @@ class Consumers {
         this.#affected.totals.polls++;
         const positions = this.#positions.get(process) ?? new Map<string, Position>();
         const isFromBeginning = assigned?.isFromBeginning === true && assigned.logs.includes(key);
-        batches.push({ op, key, entries, previous: positions.get(key), isFromBeginning });
+        batches.push({ op, step: i, key, entries, previous: positions.get(key), isFromBeginning });
         if (this.#subscribed.has(process)) continue;
         this.#positions.set(process, positions.set(key, { op, offset: last.offset as Offset }));
       }
@@ -289,7 +295,7 @@ class Consumers {
     if (same === log.longest.length) log.longest = read;
     const from = same < shared ? 0 : Math.max(0, same - 1);
     const entries = read.slice(from).map((value, i) => ({ offset: from + i, value }));
-    return entries.length > 0 ? [{ op: { ...op, output: undefined }, key, entries }] : [];
+    return entries.length > 0 ? [{ op: { ...op, output: undefined }, step: 0, key, entries }] : [];
   }
 }
 
@@ -325,6 +331,29 @@ interface Place {
    * case, only a poll by a client that read the log from the beginning qualifies.
    */
   reachedBy?: Operation;
+}
+
+/** Yields the sends to one log whose offset is before that of an entry from an earlier step of the same transaction. */
+function* sendsOutOfOrder(
+  placeOf: ReadonlyMap<Send, Place>,
+  polls: readonly Batch[],
+): Generator<{ op: Operation; entry: Place; earlier: Entry; how: string }> {
+  const later = new Set(Array.from(placeOf.keys(), ({ op, step }) => (step > 0 ? op.id : -1)));
+  const steps = [...placeOf.keys(), ...polls].filter(({ op }) => later.has(op.id));
+  for (const ofTransaction of groupBy(steps, ({ op }) => op.id).values()) {
+    let furthest: { earlier: Entry; how: string } | undefined;
+    const isBehind = ({ offset }: Entry): boolean =>
+      furthest !== undefined && (offset as Offset) < (furthest.earlier.offset as Offset);
+    for (const each of ofTransaction.toSorted((a, b) => a.step - b.step)) {
+      if ('entries' in each) {
+        for (const earlier of each.entries) if (!isBehind(earlier)) furthest = { earlier, how: 'polled' };
+        continue;
+      }
+      const entry = placeOf.get(each) as Place;
+      if (furthest && isBehind(entry)) yield { op: each.op, entry, ...furthest };
+      else furthest = { earlier: entry, how: 'sent' };
+    }
+  }
 }
 
 /** Finds the first anomaly of each kind in one log. It takes linear time, apart from sorting the offsets. */
@@ -372,8 +401,15 @@ function judgeLog(
       else if (isFromBeginning) at.reachedBy ??= op;
     }
   }
-  for (const { op, entry } of sends)
-    if (op.outcome === 'ok' && entry.offset !== undefined) place(op, entry).send = op;
+  /** The entry that each send produced, if it is known. */
+  const placeOf = new Map<Send, Place>();
+  const attribute = (send: Send, entry: Place): void => {
+    entry.send = send.op;
+    placeOf.set(send, entry);
+  };
+  for (const send of sends)
+    if (send.op.outcome === 'ok' && send.entry.offset !== undefined)
+      attribute(send, place(send.op, send.entry));
 
   const { totals } = affected;
   totals['acknowledged entries'] += sends.filter(({ op }) => op.outcome === 'ok').length;
@@ -445,8 +481,17 @@ function judgeLog(
         `${print(first.value)} is at offsets ${first.offset} and ${last.offset} of log ${key}, but was not sent that many times.`,
         first.offset,
       );
-    if (all.length === 1 && candidates.length === 1) first.send = candidates[0]?.op;
+    if (all.length === 1 && candidates.length === 1) attribute(candidates[0], first);
   }
+
+  for (const { op, entry, earlier, how } of sendsOutOfOrder(placeOf, polls))
+    report(
+      'reordered entries',
+      ['log entries', entry],
+      [op, entry.shownBy, places.get(earlier.offset as Offset)?.shownBy ?? op],
+      `${subject(op)} sent ${print(entry.value)} to log ${key} after it had ${how} ${print(earlier.value)} in the same transaction, but ${print(entry.value)} has the earlier offset.`,
+      earlier.offset as Offset,
+    );
 
   // Of the log entries visited so far, the one whose send was invoked last. Entries at higher offsets cannot have been
   // in the log before that send was invoked.

@@ -9,7 +9,7 @@ import { NONE, trackElements, type ElementRecords } from './element-records.ts';
 import { verdictFrom } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { having } from '../../checker-description.ts';
-import { PUT, LIST, orNone } from '../../forms.ts';
+import { PUT, READ_ALL } from '../../forms.ts';
 import { FAIL, INFO, OK } from '../../history/outcome-codes.ts';
 import { readWithInput } from '../../unlike-written.ts';
 
@@ -49,7 +49,7 @@ export function setFull({ mayBeStale = false }: SetFullOptions = {}): Checker {
   return defineChecker({
     name: 'set-full',
     needsCoordination: !mayBeStale,
-    operations: { add: PUT, remove: PUT, append: PUT, read: { output: orNone(LIST) } },
+    operations: { add: PUT, remove: PUT, append: PUT, read: READ_ALL },
     excusable: 'same key',
     suggestedBy: having(['add']),
     findUnsuitable: readWithInput,

@@ -8,7 +8,7 @@ import { defineChecker } from '../../define-checker.ts';
 import { groupBy } from '../../tools/groups.ts';
 import { anomaly, examplesOf, verdictFrom } from '../../verdict-from.ts';
 import { having } from '../../checker-description.ts';
-import { PUT } from '../../forms.ts';
+import { ENQUEUE, READ, WITHOUT_RESULT } from '../../forms.ts';
 
 export interface RedeliveryOptions {
   /**
@@ -37,7 +37,7 @@ export interface RedeliveryOptions {
 export function redelivery({ withinMs = Infinity }: RedeliveryOptions = {}): Checker {
   return defineChecker({
     name: 'redelivery',
-    operations: { enqueue: PUT, receive: {}, ack: {}, nack: {} },
+    operations: { enqueue: ENQUEUE, receive: READ, ack: WITHOUT_RESULT, nack: WITHOUT_RESULT },
     excusable: 'same key',
     suggestedBy: having(['enqueue', 'receive']),
     bytesPerOperation: 400,

@@ -9,7 +9,7 @@ import { losses, type Losses, type Missing } from './losses.ts';
 import { EXPLAINED_PER_KIND, verdictFrom, anomaly } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { having, type Form } from '../../checker-description.ts';
-import { isMissing, LIST, meansNothing, PUT } from '../../forms.ts';
+import { ENQUEUE, isMissing, LIST, meansNothing, READ } from '../../forms.ts';
 import { OK } from '../../history/outcome-codes.ts';
 import { phrase, type Words } from '../../phrase.ts';
 
@@ -39,7 +39,14 @@ export interface TotalQueueOptions {
 export function totalQueue({ mayDuplicate = false }: TotalQueueOptions = {}): Checker {
   return defineChecker({
     name: 'total queue',
-    operations: { enqueue: PUT, dequeue: {}, drain: { output: DRAINED } },
+    operations: {
+      enqueue: ENQUEUE,
+      dequeue: READ,
+      drain: {
+        output: DRAINED,
+        values: ({ output }) => (Array.isArray(output) ? output : []).map((each) => ['found', each]),
+      },
+    },
     excusable: 'same key',
     suggestedBy: having(['enqueue', 'drain']),
     bytesPerOperation: 200,

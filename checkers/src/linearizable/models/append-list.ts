@@ -3,7 +3,7 @@ import { closureByElement } from './by-element.ts';
 import { print } from './print.ts';
 import { hashTexts, sameTexts } from './set.ts';
 import { having } from '../../checker-description.ts';
-import { PUT, LIST, orNone } from '../../forms.ts';
+import { PUT, READ_ALL } from '../../forms.ts';
 import { readWithInput } from '../../unlike-written.ts';
 
 export type AppendListOps = {
@@ -18,7 +18,7 @@ export type AppendListOps = {
 export const appendList: KnownModel<AppendListOps, readonly string[]> = {
   name: 'append-list',
   description: {
-    operations: { append: PUT, read: { output: orNone(LIST) } },
+    operations: { append: PUT, read: READ_ALL },
     suggestedBy: having(['append']),
     findUnsuitable: readWithInput,
   },

@@ -1,7 +1,7 @@
 import { ILLEGAL, type KnownModel } from '../../model.ts';
 import { print } from './print.ts';
 import { having, type Form } from '../../checker-description.ts';
-import { UPDATE, orNone, isMissing } from '../../forms.ts';
+import { isMissing, orNone, WRITE } from '../../forms.ts';
 
 const NO_INPUT: Form = { matches: isMissing, description: 'no input, and the key as "key" or [key nil]' };
 const TEXT: Form = { matches: (value) => typeof value === 'string', description: 'a string' };
@@ -20,9 +20,14 @@ export const kv: KnownModel<KvOps, string> = {
   name: 'kv',
   description: {
     operations: {
-      get: { input: NO_INPUT, output: orNone(TEXT) },
-      put: { ...UPDATE, input: TEXT },
-      append: { ...UPDATE, input: TEXT },
+      // The empty text is the initial value.
+      get: {
+        input: NO_INPUT,
+        output: orNone(TEXT),
+        values: ({ output }) => [['read', output === '' ? null : output]],
+      },
+      put: { ...WRITE, input: TEXT },
+      append: { ...WRITE, input: TEXT },
     },
     suggestedBy: having(['get', 'append'], ['get', 'put']),
     // A history without appends is better checked as a register, whose values do not have to be strings.

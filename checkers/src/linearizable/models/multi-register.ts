@@ -2,6 +2,7 @@ import type { Operation } from '../../history.ts';
 import { ILLEGAL, type Model, type KnownModel } from '../../model.ts';
 import { print } from './print.ts';
 import { malformedRegisterTransactions } from '../../transactions/supported-steps.ts';
+import { TRANSACTION } from '../../forms.ts';
 
 /**
  * One read or write within a transaction. For a read, the value is `null` in the transaction's input, and the value
@@ -19,7 +20,7 @@ export type Registers = Readonly<Record<string, unknown>>;
 export const multiRegister: KnownModel<MultiRegisterOps, Registers> = {
   name: 'multi-register',
   description: {
-    operations: { txn: {} },
+    operations: { txn: TRANSACTION },
     findMalformed: malformedRegisterTransactions,
     hasInitialValue: true,
   },

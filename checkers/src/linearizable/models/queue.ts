@@ -3,7 +3,7 @@ import { closureByElement } from './by-element.ts';
 import { print } from './print.ts';
 import { hashTexts, sameTexts } from './set.ts';
 import { having } from '../../checker-description.ts';
-import { PUT, UPDATE, NUMBER, orNone } from '../../forms.ts';
+import { ENQUEUE, NUMBER, orNone, READ, UPDATE } from '../../forms.ts';
 
 export type QueueOps = {
   readonly enqueue: { in: unknown; out: unknown };
@@ -29,7 +29,7 @@ type Texts = readonly string[];
 export const queue: KnownModel<QueueOps, Texts> = container('queue', 'enqueue', 'dequeue', {
   name: 'first in, first out',
   description: {
-    operations: { enqueue: PUT, dequeue: {} },
+    operations: { enqueue: ENQUEUE, dequeue: READ },
     suggestedBy: having(['enqueue'], ['dequeue']),
   },
   put: (elements, element) => [...elements, element],
@@ -40,7 +40,7 @@ export const queue: KnownModel<QueueOps, Texts> = container('queue', 'enqueue', 
 export const stack: KnownModel<StackOps, Texts> = container('stack', 'push', 'pop', {
   name: 'last in, first out',
   description: {
-    operations: { push: PUT, pop: {} },
+    operations: { push: ENQUEUE, pop: READ },
     suggestedBy: having(['push', 'pop']),
   },
   put: (elements, element) => [...elements, element],

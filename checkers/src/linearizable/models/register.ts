@@ -2,7 +2,7 @@ import { ILLEGAL, type KnownModel, type Model } from '../../model.ts';
 import { registerClosure } from './register-closure.ts';
 import { print } from './print.ts';
 import { having, type Form, type Signature, type Signatures } from '../../checker-description.ts';
-import { isMissing, SUCCESS_OR_COUNT, UPDATE } from '../../forms.ts';
+import { isMissing, READ, SUCCESS_OR_COUNT, UPDATE, WRITE } from '../../forms.ts';
 import { readWithInput } from '../../unlike-written.ts';
 
 const PAIR: Form = {
@@ -12,8 +12,15 @@ const PAIR: Form = {
 
 const DELETE: Signature = { ...UPDATE, input: { matches: isMissing, description: 'a delete without input' } };
 
-export const REGISTER: Signatures = { read: {}, write: UPDATE, delete: DELETE };
-export const CAS_REGISTER: Signatures = { ...REGISTER, cas: { input: PAIR, output: SUCCESS_OR_COUNT } };
+export const REGISTER: Signatures = { read: READ, write: WRITE, delete: DELETE };
+export const CAS_REGISTER: Signatures = {
+  ...REGISTER,
+  cas: {
+    input: PAIR,
+    output: SUCCESS_OR_COUNT,
+    values: ({ input }) => [['written', Array.isArray(input) ? input[1] : undefined]],
+  },
+};
 
 export type RegisterOps = {
   readonly read: { in: void; out: unknown };

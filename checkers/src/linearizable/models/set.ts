@@ -2,10 +2,7 @@ import { firstWhere } from '../../tools/binary-search.ts';
 import { ILLEGAL, type KnownModel, type Model } from '../../model.ts';
 import { closureByElement } from './by-element.ts';
 import { print } from './print.ts';
-import type { Form } from '../../checker-description.ts';
-import { PUT, LIST } from '../../forms.ts';
-
-const BOOLEAN: Form = { matches: (value) => typeof value === 'boolean', description: 'true or false' };
+import { BOOLEAN, LIST, PUT, READ } from '../../forms.ts';
 
 export type SetOps = {
   readonly add: { in: unknown; out: unknown };
@@ -28,7 +25,7 @@ interface Elements {
 export const set: KnownModel<SetOps, Elements> = {
   name: 'set',
   description: {
-    operations: { add: PUT, remove: PUT, contains: { output: BOOLEAN }, read: { output: LIST } },
+    operations: { add: PUT, remove: PUT, contains: { output: BOOLEAN }, read: { ...READ, output: LIST } },
   },
   initial: { texts: [], hash: 0 },
   set: { add: 'add', remove: 'remove', contains: 'contains', read: 'read' },

@@ -7,9 +7,10 @@ import { snapshotsOf, type Snapshot, type Snapshots } from './snapshots.ts';
 import { unwrittenReads } from './unwritten.ts';
 import { verdictFrom, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
-import { malformedTransactions } from '../supported-steps.ts';
+import { malformedSteps } from '../supported-steps.ts';
 import { REGISTER } from '../../linearizable/models/register.ts';
 import { explained } from '../../phrase.ts';
+import { TRANSACTION } from '../../forms.ts';
 
 /**
  * Returns a checker for long forks. All snapshots must agree on the order of writes, so if one read saw the write to x
@@ -34,9 +35,9 @@ import { explained } from '../../phrase.ts';
 export function longFork(): Checker {
   return defineChecker({
     name: 'long fork',
-    operations: { txn: {}, ...REGISTER },
+    operations: { txn: TRANSACTION, ...REGISTER },
     takesSteps: true,
-    findMalformed: malformedTransactions,
+    findMalformed: malformedSteps,
     isSafety: true,
     bytesPerOperation: 200,
     check,

@@ -25,9 +25,10 @@ import { NO_READS, summary, type TransactionVerdict } from '../verdict.ts';
 import {
   describePredicate,
   describeStep,
+  findRowMismatch,
   matches,
   rowStepsOf,
-  whyNoSteps,
+  valuesOfRows,
   type Predicate,
   type Rows,
   type RowTransaction,
@@ -45,6 +46,7 @@ import {
   type Words,
 } from '../../phrase.ts';
 import { printed } from '../../phrases.ts';
+import { mismatches } from '../../supported-operations.ts';
 
 /**
  * Returns a checker for transactions that insert, write, delete and read rows, and that select rows by a predicate (see
@@ -72,7 +74,8 @@ export function predicates({ level = 'serializable' }: TransactionOptions = {}):
     name,
     id: 'predicates',
     needsCoordination: needsCoordination(level),
-    operations: ['init', 'txn'],
+    operations: { init: { values: valuesOfRows }, txn: { values: valuesOfRows } },
+    findMalformed: (history) => mismatches(history, findRowMismatch),
     excusable: 'all',
     suggestedBy: ({ input, values }) => input.some((code) => hasRowStep(decode(code, values))),
     defaultLevel: strongestLevel,
@@ -87,15 +90,10 @@ const READ_BYTES = 100;
 const VIOLATED_TABLES_MAX = 5;
 
 function check(history: History, level: Level, context: CheckContext): Verdict {
-  const all: RowTransaction[] = [];
-  for (const operation of history) {
-    const steps = rowStepsOf(operation);
-    if (!steps && operation.outcome !== 'fail') {
-      const reason = `operation ${operation.id} cannot be interpreted: ${whyNoSteps(operation)}`;
-      return verdictFrom('', { reason, reasonKind: 'malformed operation' });
-    }
-    all.push({ operation, steps: steps ?? [] });
-  }
+  const all = Array.from(history, (operation): RowTransaction => ({
+    operation,
+    steps: rowStepsOf(operation) ?? [],
+  }));
   const byTable = groupBy(all, ({ operation }) => operation.key);
   const violation = (anomalies: readonly Anomaly[], disproves: readonly Level[]): Verdict =>
     verdictFrom('', {

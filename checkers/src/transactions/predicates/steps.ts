@@ -1,3 +1,5 @@
+import type { StoredValue } from '../../checker-description.ts';
+import type { Mismatch } from '../../supported-operations.ts';
 import type { Key, Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 
@@ -41,18 +43,27 @@ export function rowStepsOf({ f, input, output, outcome }: Operation): readonly R
     : undefined;
 }
 
-/** Explains why {@link rowStepsOf} could not interpret an operation. */
-export function whyNoSteps({ input, output, outcome }: Operation): string {
-  if (
-    outcome === 'ok' &&
-    Array.isArray(input) &&
-    Array.isArray(output) &&
-    input.every((step) => isStep(step, false))
-  ) {
-    const i = input.findIndex((step, at) => print(requestOf(step)) !== print(requestOf(output[at])));
-    if (i >= 0 && i < output.length) return `its step ${print(input[i])} returned ${print(output[i])}`;
-  }
-  return `expected steps such as ["insert", row, value] and ["rp", ["mod", 2, 0], {row: value}], found ${print(output ?? input)}`;
+/** Returns the values that an operation stores in rows or gets from them. */
+export function valuesOfRows(operation: Operation): StoredValue[] {
+  return (rowStepsOf(operation) ?? []).flatMap(([f, , value]): StoredValue[] => {
+    if (f === 'rp') return Object.values(value ?? {}).map((each) => ['found', each]);
+    return f === 'delete' ? [] : [[f === 'r' ? 'read' : 'written', value]];
+  });
+}
+
+/** Describes the problem if {@link rowStepsOf} cannot interpret an operation. */
+export function findRowMismatch(operation: Operation): Mismatch | undefined {
+  if (rowStepsOf(operation)) return undefined;
+  const { f, input, output, outcome } = operation;
+  if (f === 'init') return { at: 'call', expected: 'the initial rows, such as {row: value}', found: input };
+  const expected = 'steps such as ["insert", row, value] and ["rp", ["mod", 2, 0], {row: value}]';
+  if (outcome !== 'ok' || !Array.isArray(input) || !input.every((step) => isStep(step, false)))
+    return { at: 'call', expected, found: input };
+  const answered: readonly unknown[] = Array.isArray(output) ? output : [];
+  const i = input.findIndex((step, at) => print(requestOf(step)) !== print(requestOf(answered[at])));
+  return i >= 0 && i < answered.length
+    ? { at: 'return', expected: `the result of ${print(input[i])}`, found: answered[i] }
+    : { at: 'return', expected, found: output };
 }
 
 /** Returns a step without its result, so that the steps of an input and an output can be compared. */
