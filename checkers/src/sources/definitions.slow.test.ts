@@ -97,14 +97,8 @@ function hasCertainSources(operations: readonly SmallOperation[]): boolean {
 const observes = (operations: readonly SmallOperation[]): boolean =>
   operations.some(({ outcome, reads }) => outcome === 'ok' && reads.length > 0);
 
-const BOTH = new Set([true, false]);
-
-/** Asserts that the checkers agree with their definitions, and returns the set of verdicts that occurred. */
-function agreedVerdicts(
-  histories: typeof registers,
-  models: fc.Arbitrary<Model>,
-  cases: number,
-): ReadonlySet<boolean> {
+/** Asserts that the checkers agree with their definitions, and that both verdicts occur. */
+function assertAgreement(histories: typeof registers, models: fc.Arbitrary<Model>, cases: number): void {
   const answers = new Set<boolean>();
   fc.assert(
     fc.property(histories.filter(observes), models, fc.boolean(), (operations, model, hasTimes) => {
@@ -124,28 +118,24 @@ function agreedVerdicts(
     }),
     { numRuns: Math.max(runs(cases), 300) },
   );
-  return answers;
+  onFixedSeed(() => expect(answers).toEqual(new Set([true, false])));
 }
 
 describe('with deletes, repeated values, compare-and-sets, unknown outcomes and transactions, the verdict is that of the definition:', () => {
-  test.for(Object.entries(MODELS))('%s', ([, model]) =>
-    expect(agreedVerdicts(registers, fc.constant(model), 600)).toEqual(BOTH),
-  );
+  test.for(Object.entries(MODELS))('%s', ([, model]) => assertAgreement(registers, fc.constant(model), 600));
   test('any guarantees together', () => {
     const several = fc.subarray([...SESSION_GUARANTEES], { minLength: 2 });
-    expect(
-      agreedVerdicts(
-        registers,
-        several.map((guarantees) => ofGuarantees(...guarantees)),
-        1500,
-      ),
-    ).toEqual(BOTH);
+    assertAgreement(
+      registers,
+      several.map((guarantees) => ofGuarantees(...guarantees)),
+      1500,
+    );
   });
 });
 
 describe('with lists, the verdict is that of the definition:', () => {
   test.for(['causal', 'causal memory', 'weak causal'] as const)('%s', (name) =>
-    expect(agreedVerdicts(lists, fc.constant(MODELS[name]), 400)).toEqual(BOTH),
+    assertAgreement(lists, fc.constant(MODELS[name]), 400),
   );
 });
 

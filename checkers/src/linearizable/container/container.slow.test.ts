@@ -48,8 +48,10 @@ test.each(named)(
         }),
         { numRuns: runs(2500) },
       );
-    expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(300));
-    expect(found.inapplicable).toBeLessThan(runs(20));
+    onFixedSeed(() => {
+      expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(300));
+      expect(found.inapplicable).toBeLessThan(runs(20));
+    });
   },
 );
 
@@ -74,7 +76,9 @@ test('the search over pairs agrees with brute force on queues whose elements rep
       }),
       { numRuns: runs(800) },
     );
-  expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(100));
+  onFixedSeed(() => {
+    expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(100));
+  });
 });
 
 const loads = fc.record({

@@ -7,10 +7,11 @@ import type { KnownModel } from '../../model.ts';
 import { appendList, kv } from '../models/index.ts';
 import { linearizable } from '../linearizable.ts';
 import {
-  histories,
   compareWithReference,
-  unlimited,
+  histories,
+  onFixedSeed,
   runs,
+  unlimited,
   type OperationChoices,
 } from '../testing/reference-comparison.ts';
 import { verify } from '../verify/verify.ts';
@@ -78,8 +79,10 @@ test.each([
         ),
         { numRuns: runs(2500) },
       );
-    expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(300));
-    expect(found.inapplicable).toBeLessThan(model === lists ? 1 : runs(2500));
+    onFixedSeed(() => {
+      expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(300));
+      expect(found.inapplicable).toBeLessThan(model === lists ? 1 : runs(2500));
+    });
   },
 );
 
@@ -118,7 +121,9 @@ test.each([
       ),
       { numRuns: runs(2500) },
     );
-  expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(300));
+  onFixedSeed(() => {
+    expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(300));
+  });
 });
 
 /** These inputs are prefixes and suffixes of one another, so the same string can be built in several ways. */
@@ -159,7 +164,9 @@ test.each([
       ),
       { numRuns: runs(2500) },
     );
-  expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(300));
+  onFixedSeed(() => {
+    expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(300));
+  });
 });
 
 test('texts of 50 clients are decided if parts are prefixes of each other, such as 1 and 11', () => {

@@ -55,7 +55,9 @@ test.each<readonly [string, readonly OperationChoices[]]>([
       }),
       { numRuns: runs(2000) },
     );
-  expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(100));
+  onFixedSeed(() => {
+    expect(Math.min(found.true, found.false)).toBeGreaterThan(runs(100));
+  });
 });
 
 const loads = fc.record({

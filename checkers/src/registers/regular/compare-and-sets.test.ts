@@ -6,7 +6,7 @@ import { select } from '../../history/table.ts';
 import { tabulate } from '../../history/tabulate.ts';
 import { linearizable } from '../../linearizable/linearizable.ts';
 import { casRegister } from '../../linearizable/models/register.ts';
-import { runs, unlimited } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs, unlimited } from '../../linearizable/testing/reference-comparison.ts';
 import { historyFromPicture } from '../../testing/history-from-picture.ts';
 import { staleness } from '../staleness/staleness.ts';
 import { leastDelta, leastK } from '../staleness/testing/brute-force.ts';
@@ -188,7 +188,9 @@ test.each(MODELS)(
         }),
         { numRuns: Math.max(runs(100), 30) },
       );
-    expect([...verdicts]).toEqual(expect.arrayContaining([true, false]));
+    onFixedSeed(() => {
+      expect([...verdicts]).toEqual(expect.arrayContaining([true, false]));
+    });
   },
 );
 
