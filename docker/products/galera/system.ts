@@ -7,6 +7,7 @@ import { connectTo, queryOnce } from '../mysql-session.ts';
 import { runAs } from '../run-as.ts';
 import { clients, GALERA, SCHEMA } from './clients.ts';
 import { filesOf, INITIALIZE_SCRIPT, START_SCRIPT } from './start.ts';
+import { known } from './known.ts';
 
 const versions = debianVersions('galera', import.meta.dirname, { '10.11.19': 'bookworm', '11.8.9': 'sid' });
 
@@ -14,6 +15,7 @@ export default defineSystem({
   name: 'galera',
   about:
     'MariaDB with Galera from Debian’s packages: every server accepts writes, and conflicting transactions abort',
+  known,
   readySeconds: 90,
   // After repeated partitions, the members have needed 12 s and several attempts to form one group again.
   electionSeconds: 15,

@@ -1,12 +1,14 @@
 import { jobQueue, nodeProgram } from 'labrys/job-queue';
 import type { Job } from 'labrys/workloads/jobs';
 import { READY_TEXT } from '../job-worker.ts';
+import { known } from './known.ts';
 
 const PACKAGES = ['graphile-worker@0'];
 
 export default jobQueue({
   name: 'graphile-worker',
   about: 'the Graphile Worker job queue, backed by PostgreSQL; the workers are the nodes',
+  known,
   store: 'postgresql',
   packages: () => PACKAGES,
   // Graphile Worker cannot tolerate these faults. If a worker dies, or misses the reply that assigns it a job, that job

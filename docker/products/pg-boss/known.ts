@@ -7,4 +7,10 @@ export const known: readonly KnownProblem[] = [
     issue: 'docs/bugs-found.md#new',
     when: { message: ['in the same batch'] },
   },
+  {
+    signature: ['*/jobs/cancelled job ran', '*/no verdict/jobs'],
+    reason: 'Canceling a job has no effect if an attempt to run the job is failing at the same moment.',
+    issue: 'docs/bugs-found.md#new',
+    when: { message: ['although it had been cancelled'] },
+  },
 ];

@@ -506,7 +506,7 @@ class JobCheck {
     const hadWrongClock = this.#faults.some(({ isClock }) => isClock);
     let [waiting, postponed] = [0, 0];
     for (const lifecycle of unfinished) {
-      const { id, add, delay = 0, attempts } = lifecycle;
+      const { id, key, add, delay = 0, attempts } = lifecycle;
       const waited = now - Math.max(this.#healedAt, add.returnTime + delay * NS_PER_MS);
       const isOverdue = waited >= withinNs;
       if (!isOverdue && !isOld(lifecycle)) continue;
@@ -518,7 +518,7 @@ class JobCheck {
           attempts.length === 0
             ? 'no worker started it'
             : `it did not succeed in ${count(attempts.length, 'attempt')} and was not retried`;
-        const explanation = `The queue acknowledged ${id}${atTime(add.returnTime)}, but ${fate} in the ${duration(waited)} after it was due and all faults were healed.`;
+        const explanation = `The queue acknowledged ${id}${key === undefined ? '' : ` with the key ${key}`}${atTime(add.returnTime)}, but ${fate} in the ${duration(waited)} after it was due and all faults were healed.`;
         this.#anomalies.push({ ...anomaly('lost job', [add, ...attempts], explanation), key: id });
       }
     }
