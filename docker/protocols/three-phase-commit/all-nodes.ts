@@ -6,7 +6,7 @@ import type { TransactionState } from './transaction-log.ts';
 /** A node that does not respond within this time is considered dead. */
 const CALL_MS = 500;
 
-/** Calls all nodes at once, including this one, and does not wait for dead nodes. */
+/** Calls all nodes, including this one, and does not wait for dead nodes. */
 export interface AllNodes {
   /** Collects the votes of all nodes. A dead node counts as voting no. */
   vote(request: VoteRequest): Promise<readonly Vote[]>;
@@ -39,11 +39,19 @@ export function allNodes(host: Host<CommitMessages>, own: Methods): AllNodes {
       own[name](body, host.id),
       ...host.peers.map((peer) => host.call(peer, name, body, CALL_MS)),
     ]);
+  /**
+   * Makes a change durable on this node before it tells the others. A message can outlive its sender, and nodes that
+   * have all been down could otherwise reach different decisions, depending on when it arrives.
+   */
+  const tellAll = async <N extends 'precommit' | 'decide'>(name: N, body: CommitMessages[N]['in']) => {
+    await Promise.allSettled([own[name](body, host.id)]);
+    await Promise.allSettled(host.peers.map((peer) => host.call(peer, name, body, CALL_MS)));
+  };
   return {
     vote: async (request) =>
       (await callAll('vote', request)).map((reply) => (reply.status === 'fulfilled' ? reply.value : 'no')),
-    precommit: async (id) => void (await callAll('precommit', id)),
-    decide: async (id, decision) => void (await callAll('decide', { id, decision })),
+    precommit: (id) => tellAll('precommit', id),
+    decide: (id, decision) => tellAll('decide', { id, decision }),
     decideHere: (id, decision) => own.decide({ id, decision }, host.id),
     states: async (id, takesOver) => {
       const replies = await callAll('state', { id, takesOver });

@@ -34,6 +34,8 @@ export class Participant {
    * taken over since.
    */
   readonly #coordinators = new Map<Key, string>();
+  /** The node that has last taken over each undecided transaction. */
+  readonly #successors = new Map<Key, string>();
   /** The transactions for which this node has given up waiting for the coordinator's decision. */
   readonly #overdue = new Set<Key>();
 
@@ -83,12 +85,17 @@ export class Participant {
   async decide({ id, decision }: CommitMessages['decide']['in']): Promise<void> {
     this.#log.decide(id, decision);
     this.#coordinators.delete(id);
+    this.#successors.delete(id);
     await this.#host.disk.sync();
     this.#host.decided(`the outcome of ${id}`, this.#log.state(id));
   }
 
   async state({ id, takesOver }: CommitMessages['state']['in'], from: string): Promise<TransactionState> {
-    if (takesOver && this.#coordinators.has(id)) this.#coordinators.set(id, from);
+    // Nodes take over in name order, so a request from an earlier node was sent before that node died.
+    if (takesOver && this.#coordinators.has(id) && from >= (this.#successors.get(id) ?? from)) {
+      this.#coordinators.set(id, from);
+      this.#successors.set(id, from);
+    }
     return this.#reportState(id);
   }
 
@@ -98,8 +105,10 @@ export class Participant {
    */
   async #reportState(id: Key): Promise<TransactionState> {
     if (this.#log.state(id) === 'unknown') this.#log.decide(id, 'abort');
+    // The state may change during the sync, and would then not be durable.
+    const state = this.#log.transactionState(id);
     await this.#host.disk.sync();
-    return this.#log.transactionState(id);
+    return state;
   }
 
   async terminate(id: Key): Promise<CommitMessages['terminate']['out']> {

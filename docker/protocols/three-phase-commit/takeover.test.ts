@@ -24,3 +24,48 @@ test('a participant that restarts after its vote does not make another one repla
   });
   expect(answers).toEqual(['commit', ...nodes.map(() => ['commit', 7])]);
 });
+
+test.each(['precommit', 'decide'])(
+  'a coordinator sends %s only after it has synced its own',
+  async (message) => {
+    const make = protocol({ options: {}, bug: undefined }) as unknown as MakeNode<Messages, Messages>;
+    const timeline = new Timeline();
+    const unsynced: number[] = [];
+    const world: World = new World({
+      timeline,
+      seed: 1,
+      nodes: ['n1', 'n2'],
+      conditions: { jitterMs: 2, syncMs: 20 },
+      make: (host) =>
+        make({
+          ...host,
+          call: (to, name, ...rest) => {
+            if (name === message) unsynced.push(world.machine('n1').disk.unsynced.length);
+            return host.call(to, name, ...rest);
+          },
+        }),
+    });
+    await runSimulation(timeline, () => {
+      for (const machine of world.machines.values()) machine.start();
+      return world.ask('n1', 'transact', 'x', [7, null]);
+    });
+    expect(unsynced).toEqual([0]);
+  },
+);
+
+test('a late request of a dead node does not take a transaction away from its successor', async () => {
+  const make = protocol({ options: {}, bug: undefined }) as unknown as MakeNode<Messages, Messages>;
+  const timeline = new Timeline();
+  const world = new World({ timeline, seed: 1, nodes: ['n1', 'n2', 'n3', 'n4'], make });
+  const state = await runSimulation(timeline, async () => {
+    world.machine('n3').start();
+    await timeOf(timeline).sleep(100);
+    const send = (name: string, body: unknown, from: string): unknown =>
+      world.machine('n3').node?.peer[name]?.(body, from);
+    await send('vote', { id: 'x', value: 7, no: null, coordinator: 'n4' }, 'n4');
+    for (const from of ['n2', 'n1']) await send('state', { id: 'x', takesOver: true }, from);
+    await send('precommit', 'x', 'n2');
+    return await send('state', { id: 'x', takesOver: false }, 'n2');
+  });
+  expect(state).toMatchObject({ state: 'precommitted' });
+});
