@@ -43,7 +43,7 @@ const admin: Fault = {
       evidence = confirmed(await operation.run(at).catch(retry));
     } catch (error) {
       // The command was rejected, or the node could not reach the other nodes. Either way, no effect was observed.
-      return nothing(`${variant} at ${at.name}: ${messageOf(error)}`);
+      return nothing(`${variant} at ${at.name}: ${messageOf(error)}`, [at.name]);
     }
     return {
       what: `${variant} at ${at.name}`,

@@ -72,6 +72,7 @@ const conflicts: Fault = {
       await rival.close();
       return nothing(
         `${service}: ${failure ?? 'no transaction of the application could be made to conflict'}`,
+        nodes,
       );
     }
     let isHealing = false;

@@ -172,11 +172,12 @@ test('if the system rejects membership changes, the fault is skipped with the re
       ...(testbed.members as Members),
       remove: () => Promise.reject(new Error('unhealthy')),
     };
-    const { evidence } = await membership.inject(
+    const { evidence, nodes } = await membership.inject(
       faultContexts({ ...testbed, members: rejecting }).context(1),
       variant,
     );
     expect(evidence).toEqual({ outcome: 'skipped', reason: 'no member could be removed: unhealthy' });
+    expect(nodes).toHaveLength(1);
     expect(testbed.nodes.map(({ current }) => current)).toEqual(testbed.nodes.map(() => 'running'));
   }
 });

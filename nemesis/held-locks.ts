@@ -29,7 +29,7 @@ const heldLocks: Fault = {
       tables = await rival.lock();
     } catch (error) {
       await rival.close();
-      return nothing(`${service} did not grant the locks: ${messageOf(error)}`);
+      return nothing(`${service} did not grant the locks: ${messageOf(error)}`, nodes);
     }
     const expectWrites = (areBlocked: boolean) =>
       probed(async () => {

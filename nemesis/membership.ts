@@ -61,7 +61,10 @@ const membership: Fault = {
     const refused = await change.remove();
     if (change.removed.length === 0) {
       if (replaces) await Promise.all(change.nodes.map((node) => node.start()));
-      return nothing(`no member could be removed: ${refused}`);
+      return nothing(
+        `no member could be removed: ${refused}`,
+        change.nodes.map(({ name }) => name),
+      );
     }
     const reconnect = context.clients.redirect(change.removed);
     // If the nodes fail to join as learners, ignore the error, because they try to join again when the fault is healed.

@@ -190,7 +190,7 @@ test('a fault that targets the leader waits up to a second for an election, and 
     variants: ['leader'],
     inject: async ({ time }) => ({
       what: 'n1',
-      nodes: ['n1'],
+      nodes: ms(time.now()) < electedAtMs ? [] : ['n1'],
       evidence:
         ms(time.now()) < electedAtMs
           ? { outcome: 'skipped', reason: 'no leader' }

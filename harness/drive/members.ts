@@ -101,6 +101,7 @@ export async function restoreMembers(
       message: `is ${member ? 'a learner' : 'not a member'} after all faults were healed`,
     });
     await members.join(node, 'voter', note);
+    note(`${node.name} is a voter again`, [node.name]);
   }
 }
 

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import type { Fault, FaultContext, Injection } from '../fault.ts';
 import { annotationsNamed, type Annotation } from '../record/annotations.ts';
 import type { Plan } from '../record/plan.ts';
-import { recordedFaults } from '../record/recorded-faults.ts';
+import { disturbingFaults, recordedFaults } from '../record/recorded-faults.ts';
 import { CLIENTS } from '../runtime.ts';
 import { basePlan, driven, ms, scheduled, sparse, violationsIn } from './testing/driven.ts';
 import * as faults from './testing/faults.ts';
@@ -96,6 +96,26 @@ test.each([
       ...counts,
     });
     expect([recorded, heals]).toMatchObject([[{ evidence, tookEffect }], 1]);
+  },
+);
+
+test.each([
+  ['once', ['n1'], 1],
+  ['once', [], 0],
+  // A fault that aims at the leader is tried again for a second.
+  ['leader', ['n1'], 4],
+  ['leader', [], 0],
+])(
+  'each attempt of a skipped fault (%s) that has hit %j is recorded until its heal',
+  async (variant, nodes, attempts) => {
+    const evidence = { outcome: 'skipped', reason: 'no effect was seen' } as const;
+    const { recorded } = await runWith(
+      own(async ({ time }) => ({ nodes, evidence, heal: () => time.sleep(400) })),
+      { faults: [{ ...scheduled(0, 'own', 1000, 1000), variant }] },
+    );
+    expect(disturbingFaults(recorded).map(({ nodes: hit, from, to = 0 }) => [hit, to - from])).toEqual(
+      Array.from({ length: attempts }, () => [nodes, expect.closeTo(0.4)]),
+    );
   },
 );
 

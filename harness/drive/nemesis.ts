@@ -31,7 +31,7 @@ import type { NodeMonitor } from './node-monitor.ts';
 import type { Readiness } from './ready.ts';
 import { ReturningNodes } from './returning-nodes.ts';
 import { messageOf, withTimeout } from './timeout.ts';
-import type { AnnotationArguments } from '../record/annotations.ts';
+import type { AnnotationArguments, AnnotationNamed } from '../record/annotations.ts';
 import { ignoringFullDisk } from '../record/full-disk.ts';
 
 /** The time limit for injecting a fault, not counting the time that a scenario may spend waiting for an election. */
@@ -79,6 +79,12 @@ const lastQuietMs = 2000;
 const takesDown = ({ leaves }: Fault): boolean => leaves === 'dead' || leaves === 'paused';
 /** Returns whether a fault kills nodes and discards the data that they have not synced. */
 const isPowerFailure = ({ leaves, needs }: Fault): boolean => leaves === 'dead' && needs.includes('disk');
+
+/**
+ * Returns whether an injection has acted on the cluster. A skipped one may have done so too, as when a scenario is
+ * abandoned or a target dies before the probe.
+ */
+const wasApplied = ({ nodes, finished }: Injection): boolean => nodes.length > 0 || finished === true;
 
 /** The fault that is recorded when a node is killed after the main phase. See {@link Nemesis.takeDown}. */
 const outage: Fault = {
@@ -578,6 +584,8 @@ export class Nemesis {
       if (mayRetry && injection.evidence.outcome === 'skipped') {
         await injection.heal();
         journal.healed(number);
+        if (wasApplied(injection))
+          this.#annotateSkipped(scheduled, injection, injection.evidence.reason, fault, since);
         return 'retry';
       }
       return await this.#recordInjection(scheduled, this.#checkMajority(scheduled, injection), fault, since);
@@ -609,29 +617,15 @@ export class Nemesis {
   ): Promise<InjectedFault | undefined> {
     const { log, journal } = this.#request;
     const { number, variant } = scheduled;
-    const { what, nodes, disables, finished, link } = injection;
+    const { what, nodes, finished } = injection;
     const evidence = withTrigger(injection.evidence, scheduled.trigger);
-    const cuts = disables?.intermittent ? undefined : disables?.cuts?.map(nameOf);
-    const details = {
-      fault: scheduled.fault,
-      variant,
-      number,
-      evidence,
-      since,
-      cuts,
-      link: variant === 'link' && link ? `${link.from}..${link.to}` : undefined,
-      finished,
-      leaves: fault.leaves,
-      needs: fault.needs,
-      outsideFaultModel: fault.outsideFaultModel,
-    };
     log({ number, fault: scheduled.fault, variant, what, nodes, evidence });
     if (finished) this.#checkNodesAfter(injection);
     if (evidence.outcome === 'skipped') {
       this.#counts.skipped++;
-      this.#annotate('skipped', `${scheduled.fault} ${variant}: ${evidence.reason}`, { details });
       await injection.heal();
       journal.healed(number);
+      this.#annotateSkipped(scheduled, injection, evidence.reason, fault, since);
       return undefined;
     }
     this.#counts[evidence.outcome === 'confirmed' ? 'confirmed' : 'unconfirmed']++;
@@ -643,7 +637,7 @@ export class Nemesis {
       injection,
       annotation: this.#annotate('fault', `${scheduled.fault} ${what}`, {
         nodes,
-        details: { ...details, effect: what },
+        details: { ...detailsOf(scheduled, injection, fault, since), evidence, effect: what },
       }),
       release: this.#activeFaults.add(injection, fault),
       healing: undefined,
@@ -651,6 +645,22 @@ export class Nemesis {
     this.#stack.push(active);
     journal.applied(number, what, nodes);
     return active;
+  }
+
+  /** Records a skipped fault. Call this after its heal, so that the annotation marks the end of any effect. */
+  #annotateSkipped(
+    scheduled: ScheduledFault,
+    injection: Injection,
+    reason: string,
+    fault: Fault,
+    since: number,
+  ): void {
+    const details = detailsOf(scheduled, injection, fault, since);
+    this.#annotate(
+      'skipped',
+      `${scheduled.fault} ${scheduled.variant}: ${reason}`,
+      wasApplied(injection) ? { nodes: injection.nodes, details: { ...details, undone: true } } : { details },
+    );
   }
 
   /**
@@ -795,6 +805,28 @@ function betweenNodesOnly(cut: FaultContext['cut']): FaultContext['cut'] {
     links.some(({ from, to }) => from === CLIENTS || to === CLIENTS)
       ? Promise.reject(new Error('it would cut the clients’ links, which --availability does not allow'))
       : cut(links);
+}
+
+/** Returns the details that the annotation of an injection has, whether or not the fault is skipped. */
+function detailsOf(
+  { fault: name, variant, number }: ScheduledFault,
+  { evidence, disables, link, finished }: Injection,
+  { leaves, needs, outsideFaultModel }: Fault,
+  since: number,
+): NonNullable<AnnotationNamed<'fault'>['details']> {
+  return {
+    fault: name,
+    variant,
+    number,
+    evidence,
+    since,
+    cuts: disables?.intermittent ? undefined : disables?.cuts?.map(nameOf),
+    link: variant === 'link' && link ? `${link.from}..${link.to}` : undefined,
+    finished,
+    leaves,
+    needs,
+    outsideFaultModel,
+  };
 }
 
 function withTrigger(evidence: Evidence, trigger: Trigger | undefined): Evidence {

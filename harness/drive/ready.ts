@@ -267,12 +267,15 @@ function busyLine(time: Time): string {
 /**
  * Brings the cluster back after the faults. Resumes paused nodes, starts nodes that are down, and waits until all nodes
  * are ready.
+ *
+ * @param note records each of these actions in the history
  */
 export async function recover(
   readiness: Readiness,
   nodes: readonly Node[],
   signal: AbortSignal,
   log: (line: Readonly<Record<string, unknown>>) => void,
+  note: (what: string, nodes: readonly string[]) => void,
 ): Promise<void> {
   for (let attempts = 3; ; attempts--) {
     for (const node of nodes) {
@@ -281,6 +284,7 @@ export async function recover(
       log({ node: node.name, message: `is ${state} after all faults were healed; starting it` });
       if (state === 'dead' && !readiness.traits.hasVirtualTime)
         log({ progress: `${node.name} has exited, so it is being restarted for the final operations.` });
+      note(`${state === 'paused' ? 'resume' : 'start'} ${node.name}, which is ${state}`, [node.name]);
       await (state === 'paused' ? node.resume() : node.start());
     }
     try {

@@ -59,6 +59,31 @@ test.each<readonly [string, Crashing, string]>([
   expect([summary.crashes.length, violationsIn(annotations)]).toEqual([crashes, []]);
 });
 
+test('the restart of a node that is down after the faults is recorded before it begins', async () => {
+  const setup: System['setup'] = async ([node], { time }) => void time.after(1000, () => void node?.kill());
+  const { annotations } = await driven(SHORT, { systemFrom: (own) => ({ ...own, setup }) });
+  const ofNode = annotations.filter(({ name, nodes }) => name !== 'role' && nodes?.join() === 'n1');
+  expect(ofNode.map(({ name }) => name)).toEqual(['crash', 'step', 'restarted']);
+});
+
+test('a member is added again if a late message removes it after the faults', async () => {
+  const delays = { pendingMs: 2000 } as NonNullable<Cluster['delays']>;
+  let isAdded = false;
+  const membership: System['membership'] = {
+    list: async (_, { nodes, time }) =>
+      nodes
+        .filter(({ name }) => name !== 'n1' || isAdded || time.now() < 6e9)
+        .map(({ name }) => ({ node: name, id: name, role: 'voter' })),
+    add: async () => void (isAdded = true),
+    remove: async () => {},
+  };
+  const { annotations } = await driven(
+    { ...SHORT, faults: [scheduled(0, 'isolate', 1000, 1000)] },
+    { delays, systemFrom: (own) => ({ ...own, membership }) },
+  );
+  expect(annotations.map(({ what }) => what)).toContain('n1 is a voter again');
+});
+
 interface Tolerating {
   readonly system?: Partial<System>;
   readonly workload?: Partial<typeof anyRegisters>;

@@ -13,12 +13,14 @@ import type { OperationGenerator } from '../workload.ts';
 import type { WatchedCallbacks } from './callbacks.ts';
 import { ClientPrograms } from './client-programs.ts';
 import { watchConnections } from './connections.ts';
+import { delayDuringFaults, recordConditions } from './simulated-delays.ts';
 import { FinalPhase } from './final-phase.ts';
 import { Load } from './load.ts';
 import { sessionRulesOf } from './sessions.ts';
 import { restoreMembers } from './members.ts';
 import { Triggers } from './triggers.ts';
 import { SuspectNodes } from './suspect-nodes.ts';
+import type { AnnotationArguments } from '../record/annotations.ts';
 import type { Recorder } from '../record/recorder.ts';
 import { Nemesis } from './nemesis.ts';
 import { measureSizes } from './measure-sizes.ts';
@@ -79,6 +81,20 @@ function toleratedIn({
   return new Set(hasWallClock ? [...tolerated, 'wall clock'] : tolerated);
 }
 
+/**
+ * Returns the time until which an annotation that is recorded at `now` shows a disturbance other than an active fault,
+ * or `-Infinity` if it shows none. The judge lets these disturbances explain errors, so the recovery check must outlast
+ * them. Times are in nanoseconds.
+ */
+function disturbsUntil([name, , extra]: AnnotationArguments, now: number): number {
+  if (name === 'delay') return extra.details.until;
+  const hasEnded =
+    name === 'restarted' ||
+    (name === 'step' && extra?.details?.fault === undefined) ||
+    (name === 'skipped' && extra?.details?.undone);
+  return hasEnded ? now : -Infinity;
+}
+
 /** Drives one run of a plan, from the first operation to the last. See {@link drive}. */
 export class RunDriver {
   readonly #request: DriveRequest;
@@ -105,8 +121,8 @@ export class RunDriver {
   /** The nodes that have exited during a restart for no apparent reason, and have not been ready since. */
   readonly #failedStarts = new Map<string, NodeEnding>();
   #faultsEndedAt = 0;
-  /** The time at which the nodes that had crashed were ready again. A crash counts as a fault until then. */
-  #restartedAt = -Infinity;
+  /** The end of the latest disturbance that has no heal, in nanoseconds. See {@link disturbsUntil}. */
+  #disturbedUntil = -Infinity;
   /** How many times as long as planned the main phase lasted. See {@link Phase.finishesRound}. */
   #overrun = 1;
   #stage: RunStage = 'main';
@@ -119,6 +135,7 @@ export class RunDriver {
     given.cluster.watchReactions?.((event, kind, node) => triggers.ofActivity(event).happened(kind, node));
     const annotate: Recorder['annotate'] = (...recorded) => {
       const index = given.recorder.annotate(...recorded);
+      this.#disturbedUntil = Math.max(this.#disturbedUntil, disturbsUntil(recorded, given.time.now()));
       if (recorded[0] === 'role')
         triggers.happened(`became ${recorded[2].details.role}`, recorded[2].nodes?.[0] ?? '');
       // Defer the read at the suspect node. A simulated node may have caused this annotation, and the read must not
@@ -199,8 +216,9 @@ export class RunDriver {
     });
     this.#programs = binding.isProgram && new ClientPrograms(request);
     const served = cluster.nodes.filter((node) => request.system.serves?.(node) ?? true);
-    const hadFaults = (): boolean => this.#nemesis.hadFaults;
-    const healedAt = (): number => Math.max(this.#restartedAt, this.#nemesis.healedAt.at(-1) ?? -Infinity);
+    const hadFaults = (): boolean =>
+      this.#nemesis.hadFaults || (plan.faults.length > 0 && this.#disturbedUntil > -Infinity);
+    const healedAt = (): number => Math.max(this.#disturbedUntil, this.#nemesis.healedAt.at(-1) ?? -Infinity);
     const working = new WorkingOperations({ hadFaults, healedAt }, workload.hasProperties);
     given.watchCallbacks?.((attempt) => working.add(attempt));
     this.#load = new Load(
@@ -317,6 +335,7 @@ export class RunDriver {
     /** The workload's own generator for the main phase, without any wrapper. */
     let mainSource: OperationGenerator<Operations> | undefined;
     try {
+      recordConditions(this.#request);
       if (this.#programs) await this.#programs.untilStarted(signal);
       // The first client may take seconds to load its library, and a short load has no seconds to spare.
       else if (!traits.hasVirtualTime) await this.#load.firstAttempt;
@@ -381,7 +400,7 @@ export class RunDriver {
     const onTimeUp = phase.finishesRound ? () => void finishRound() : end;
     const timer = phase.seconds === undefined ? undefined : time.after(phase.seconds * 1000, onTimeUp);
     this.#nemesis.begin(phaseEnd.signal);
-    void this.#delayDuringFaults(phaseEnd.signal);
+    void delayDuringFaults(this.#request, toleratedIn(this.#request), phaseEnd.signal);
     // Heal the faults without waiting for the last operations to complete, because some of them may be waiting for an
     // isolated node.
     const healed = new Promise<void>((resolve, reject) => {
@@ -404,38 +423,19 @@ export class RunDriver {
     }
   }
 
-  /**
-   * Lets the simulation delay a few messages and disk syncs, from the start of the first planned fault to the end of
-   * the last one. Each kind of delay is enabled only if both the system and the workload tolerate it.
-   */
-  async #delayDuringFaults(signal: AbortSignal): Promise<void> {
-    const { plan, cluster, time } = this.#request;
-    const { delays } = cluster;
-    if (delays === undefined || plan.faults.length === 0) return;
-    const tolerated = toleratedIn(this.#request);
-    const from = Math.min(...plan.faults.map(({ atMs }) => atMs));
-    const until = Math.max(...plan.faults.map(({ atMs, durationMs }) => atMs + durationMs));
-    try {
-      await time.sleep(from, signal);
-      const messages = tolerated.has('cut') && tolerated.has('shape');
-      delays.allowed = { messages, syncs: tolerated.has('pause') };
-      await time.sleep(until - from, signal);
-    } catch {
-      // The sleep was aborted because the phase has ended.
-    }
-    delays.allowed = { messages: false, syncs: false };
-  }
-
   async #recover(main?: { phase: Phase; source: OperationGenerator<Operations> }): Promise<void> {
-    const { plan, cluster, recorder, time, traits, signal, log } = this.#request;
+    const { plan, system, cluster, recorder, time, traits, signal, log } = this.#request;
     this.#stage = 'healing';
     recorder.annotate('phase', 'healing');
+    const note = this.#note.bind(this);
     try {
       // Crashes must be detected now, before the nodes that are down are restarted.
       await this.#monitor.detectCrashes();
-      if (plan.faults.length > 0)
-        await restoreMembers(this.#request, cluster.nodes, log, (...step) => this.#note(...step));
-      await recover(this.#readiness, cluster.nodes, signal, log);
+      // A late message may still ask the cluster to remove a member.
+      const lateMs = system.membership && cluster.delays?.pendingMs;
+      if (lateMs) await time.sleep(lateMs + settleMs, signal);
+      if (plan.faults.length > 0) await restoreMembers(this.#request, cluster.nodes, log, note);
+      await recover(this.#readiness, cluster.nodes, signal, log, note);
       if (plan.faults.length > 0) await time.sleep(settleMs, signal);
     } catch (error) {
       if (signal.aborted) return;
@@ -451,7 +451,6 @@ export class RunDriver {
     const crashes = this.#monitor.crashes.length;
     if (crashes > 0) {
       const nodes = [...new Set(this.#monitor.crashes.map(({ node }) => node))];
-      this.#restartedAt = time.now();
       recorder.annotate('restarted', `${nodes.join(', ')} restarted after crashing`, { nodes });
     }
     if (main) await this.#recovery.run(main.phase, main.source);
@@ -459,7 +458,7 @@ export class RunDriver {
     // data survived.
     await this.#monitor.detectCrashes();
     if (this.#monitor.crashes.length > crashes && !signal.aborted)
-      await recover(this.#readiness, cluster.nodes, signal, log).catch((error: unknown) =>
+      await recover(this.#readiness, cluster.nodes, signal, log, note).catch((error: unknown) =>
         log({ message: 'a node that crashed did not start again', error: messageOf(error) }),
       );
   }

@@ -41,6 +41,8 @@ const busy = (since: number, until: number, slowdown?: number): SmallAnnotation 
   '',
   { details: { since: since * 1e9, until: until * 1e9, ...(slowdown && { slowdown }) } },
 ];
+const DELAY: SmallAnnotation = [20, 'delay', '', { details: { of: 'connection', until: 22e9 } }];
+const SKIPPED = { from: 15, evidence: { outcome: 'skipped', reason: 'n1 died' } } as const;
 const KILL = { from: 5, to: 15 };
 const CRASH: SmallAnnotation = [10, 'crash', ''];
 const POWER_FAILURE = { ...KILL, details: { needs: ['disk', 'kill'], leaves: 'dead' as const } };
@@ -67,6 +69,27 @@ test.each<readonly [string, Given, string]>([
     '0 0',
   ],
   ['an error at a node that never works', { operations: error(3, 'oops', { node: 'n2' }) }, '1 0'],
+  ['an error before a delay', { operations: error(19.9), annotations: [DELAY] }, '1 0'],
+  ['an error soon after a delay', { operations: error(24.9), annotations: [DELAY] }, '0 0'],
+  ['an error long after a delay', { operations: error(25.1), annotations: [DELAY] }, '1 0'],
+  [
+    'the same with slow elections',
+    { operations: error(25.1), annotations: [DELAY], requires: { electionSeconds: 10 } },
+    '0 0',
+  ],
+  ['damage during a delay', { operations: error(21, 'checksum mismatch'), annotations: [DELAY] }, '1 0'],
+  ['an error after a skipped fault', { operations: error(20), faults: [SKIPPED] }, '1 0'],
+  [
+    'the same if the fault had already acted',
+    { operations: error(20), faults: [{ ...SKIPPED, details: { undone: true } }] },
+    '0 0',
+  ],
+  ['an error after a repair', { operations: error(20), annotations: [[15, 'step', 'repair n1']] }, '0 0'],
+  [
+    'an error long after a repair',
+    { operations: error(26), annotations: [[15, 'step', 'repair n1']] },
+    '1 0',
+  ],
   ['an error long after a crash', { operations: error(50), annotations: [CRASH] }, '0 0'],
   [
     'the same just after the restart',

@@ -1,6 +1,6 @@
 /**
- * Decides whether the things that went wrong in a run have an explanation. Only three things are one: a fault that was
- * close in time and place, the start of the cluster, and a declaration by the system or its client. Whatever is left
+ * Decides whether the things that went wrong in a run have an explanation. Only three things are one: a fault or another
+ * recorded disturbance that was close in time and place, the start of the cluster, and a declaration by the system or its client. Whatever is left
  * prevents a pass. See docs/decisions/0017-bad-news-needs-an-explanation.md.
  */
 import type { Disturbance } from 'knossos-js';
@@ -28,7 +28,7 @@ type Requirements = Pick<Plan['requires'], 'electionSeconds' | 'expectedErrors'>
 
 /** The maximum time that Labrys takes to detect a crash, in nanoseconds. */
 const CRASH_NOTICED = 5e9;
-/** How long errors may continue after the machine has stalled, in nanoseconds. */
+/** How long errors may continue after the machine has stalled or the simulation has delayed something, in nanoseconds. */
 const AFTER_STALL_NS = 3e9;
 
 /** Network faults and scenarios can affect more nodes than their annotations list. */
@@ -36,8 +36,8 @@ const nodesHitBy = ({ nodes, needs = [], isScenario }: RecordedFault): readonly 
   nodes.length > 0 && !isScenario && !needs.includes('cut') && !needs.includes('shape') ? nodes : undefined;
 
 /**
- * Returns the periods in which faults or crashes may have affected the nodes. A failed injection is assumed to last
- * forever, because its effects are unknown and nothing has undone them.
+ * Returns the periods in which faults, crashes, Labrys' own repairs or the simulation's delays may have affected the
+ * nodes. A failed injection is assumed to last forever, because its effects are unknown and nothing has undone them.
  *
  * @param placeOf returns the nodes that a fault may have affected, or undefined for all nodes
  */
@@ -67,7 +67,17 @@ export function disturbancesIn(
     nodes,
     ...(aftermath > AFTERMATH_NS && { aftermath }),
   }));
-  return [...faults, ...crashes];
+  // Like a stall of the machine, a delay damages nothing, but it can cause an election.
+  const delays = annotationsNamed(annotations, 'delay').map(({ time, nodes, details }) => ({
+    from: time,
+    to: details.until,
+    nodes,
+    aftermath: Math.max(AFTER_STALL_NS, electionSeconds * 1e9),
+  }));
+  const repairs = annotationsNamed(annotations, 'step')
+    .filter(({ details }) => details?.fault === undefined)
+    .map(({ time, nodes }) => ({ from: time, to: time, nodes, aftermath }));
+  return [...faults, ...crashes, ...repairs, ...delays];
 }
 
 /** Knows everything in one run that can explain a {@link Mishap}. */

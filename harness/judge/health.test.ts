@@ -55,7 +55,13 @@ const phase = (what: string, time: number, details?: object): Event => ({
 
 function health(
   events: readonly Event[],
-  { seconds = 30, loadSeconds = Infinity, usedOthersSince = {}, needsMajority = true } = {},
+  {
+    seconds = 30,
+    loadSeconds = Infinity,
+    perSecond = Infinity,
+    usedOthersSince = {},
+    needsMajority = true,
+  } = {},
 ) {
   const sorted = [phase('main', 0), ...events, phase('end', seconds, { usedOthersSince })].toSorted(
     (a, b) => a.time - b.time,
@@ -70,6 +76,7 @@ function health(
   const annotations = recorded.map(knownAnnotation);
   return healthOf(history, annotations, recordedFaults(annotations), {
     loadSeconds,
+    perSecond,
     nodes: ['n1', 'n2', 'n3'],
     reads: ['read'],
     needsMajority,
@@ -260,6 +267,16 @@ test('throughput leaves out the time between faults and the election after them,
   expect(health(before(1.5), { seconds: 90 }).throughput).toBeUndefined();
   expect(health(load(0, 30, 4)).throughput).toBeUndefined();
   expect(health([...load(0, 30, 4), crash('n1', 10)]).throughput).toBeUndefined();
+});
+
+test('throughput is not compared with a burst at the start', () => {
+  const after = (from: number) => [
+    ...load(0, from, 100),
+    ...fault('kill', ['n1'], from, 5),
+    ...load(5, 30, 10),
+  ];
+  expect(health(after(0.5)).throughput).toBeUndefined();
+  expect(health(after(3), { perSecond: 10 }).throughput?.before).toBeCloseTo(10);
 });
 
 test('growth needs four increasing measurements in the second half of the load, and 250 MB', () => {

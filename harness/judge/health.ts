@@ -22,7 +22,10 @@ export interface Health {
    * absent unless `healthy` exceeds one second.
    */
   readonly silence?: { readonly from: number; readonly to: number; readonly healthy: number };
-  /** The number of successful operations per second before the first fault, and after the last one. */
+  /**
+   * The number of successful operations per second before the first fault, and after the last one. `before` is at most
+   * the requested rate.
+   */
   readonly throughput?: { readonly before: number; readonly after: number };
   /**
    * The node whose memory or disk usage (see `of`) grew the most during the second half of the load. Only nodes that
@@ -50,20 +53,23 @@ export interface HealthOptions {
    * progress.
    */
   readonly loadSeconds?: number | undefined;
+  /** The number of operations per second that the clients were asked to invoke. */
+  readonly perSecond?: number | undefined;
 }
 
 export function healthOf(
   history: History,
   annotations: readonly Annotation[],
   faults: readonly RecordedFault[],
-  { nodes, reads, needsMajority, electionSeconds, loadSeconds = Infinity }: HealthOptions,
+  options: HealthOptions,
 ): Health {
+  const { nodes, reads, needsMajority } = options;
   const isRead = history.names.map((name) => reads.includes(name));
   const isWrite = (id: number): boolean => !isRead[history.f[id] as number];
   const losses = lossesOf(annotations, faults, nodes);
   const isolated = needsMajority ? isolatedWrites(history, annotations, faults, nodes, isWrite) : undefined;
   const silence = silenceOf(history, annotations, losses, nodes, isWrite);
-  const throughput = throughputOf(history, annotations, losses, electionSeconds * 1e9, loadSeconds * 1e9);
+  const throughput = throughputOf(history, annotations, losses, options);
   const growth = growthOf(history, annotations, nodes);
   return {
     isolated,
@@ -129,7 +135,7 @@ function isolationsOf(
 }
 
 /**
- * A period during which some nodes were, or may have been, affected by a fault or a crash. Times are in nanoseconds.
+ * A period during which some nodes were, or may have been, affected by a fault, a crash or a delay. Times are in nanoseconds.
  */
 interface Loss {
   readonly nodes: readonly string[];
@@ -153,7 +159,12 @@ function lossesOf(
     from: time,
     to: Infinity,
   }));
-  return [...injected, ...crashes];
+  const delays = annotationsNamed(annotations, 'delay').map(({ nodes: slow = [], time, details }): Loss => ({
+    nodes: slow,
+    from: time,
+    to: details.until,
+  }));
+  return [...injected, ...crashes, ...delays];
 }
 
 /**
@@ -217,24 +228,26 @@ function silenceOf(
 
 /** The minimum number of operations for comparing throughput. With fewer, the result would be dominated by chance. */
 const MIN_OPERATIONS = 20;
+/** The minimum length of both periods that are compared. */
+const MIN_PERIOD_NS = 1e9;
 
 function throughputOf(
   { outcome, returnTime }: History,
   annotations: readonly Annotation[],
   losses: readonly Loss[],
-  electionNs: number,
-  loadNs: number,
+  { electionSeconds, loadSeconds = Infinity, perSecond = Infinity }: HealthOptions,
 ): Health['throughput'] {
   const main = mainPhase(annotations);
   if (main === undefined || losses.length === 0) return undefined;
   const first = Math.min(...losses.map(({ from }) => from));
-  const last = Math.max(...losses.map(({ to }) => to)) + electionNs;
-  const end = Math.min(main.to, main.from + loadNs, annotations.at(-1)?.time ?? 0);
+  const last = Math.max(...losses.map(({ to }) => to)) + electionSeconds * 1e9;
+  const end = Math.min(main.to, main.from + loadSeconds * 1e9, annotations.at(-1)?.time ?? 0);
   const countBetween = (from: number, to: number): number =>
     returnTime.reduce((sum, time, id) => sum + Number(outcome[id] === OK && time >= from && time < to), 0);
-  const before = countBetween(main.from, first) / (first - main.from);
-  if (!(end - last >= 1e9 && before * Math.min(first - main.from, end - last) >= MIN_OPERATIONS))
-    return undefined;
+  // Labrys adds reads of its own while the cluster elects its first leader, so the start can exceed the requested rate.
+  const before = Math.min(perSecond / 1e9, countBetween(main.from, first) / (first - main.from));
+  const shorter = Math.min(first - main.from, end - last);
+  if (!(shorter >= MIN_PERIOD_NS && before * shorter >= MIN_OPERATIONS)) return undefined;
   return { before: before * 1e9, after: (countBetween(last, end) / (end - last)) * 1e9 };
 }
 

@@ -167,6 +167,7 @@ export function statistics<Options>(
       needsMajority: workload.checkers(options, models).some(({ needsCoordination }) => needsCoordination),
       electionSeconds: requires.electionSeconds ?? 5,
       loadSeconds: phases?.[0]?.seconds,
+      perSecond: phases?.[0]?.perSecond,
     }),
     ...(requires.availability !== undefined && {
       unavailable: {

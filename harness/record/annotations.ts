@@ -139,9 +139,17 @@ const anyAnnotation = v.variant('name', [
   }),
   // These three annotations record that a fault was injected, found no target, or was healed.
   annotation('fault', optionalDetails(ofInjection)),
-  annotation('skipped', optionalDetails(ofInjection)),
+  annotation(
+    'skipped',
+    optionalDetails({
+      ...ofInjection,
+      /** True if the fault had already acted on the cluster. It had been undone when the annotation was recorded. */
+      undone: v.optional(flag),
+    }),
+  ),
   annotation('heal', optionalDetails(ofScheduledFault)),
-  // Records an action on nodes, taken either by a multi-step fault or by the harness after the faults ended.
+  // Records an action on nodes, taken either by a multi-step fault or by the harness itself, which restarts and repairs
+  // nodes. Only the steps of a fault have the detail `fault`.
   annotation(
     'step',
     optionalDetails({
@@ -158,6 +166,33 @@ const anyAnnotation = v.variant('name', [
       replacesMember: v.optional(flag),
     }),
   ),
+  // Records how the simulated links, disks and processes behave throughout the run, even when no fault is active.
+  annotation('conditions', {
+    details: record({
+      /** The least time that a message takes, and the most that is added to it at random, in milliseconds. */
+      delayMs: number,
+      jitterMs: number,
+      /** The fractions of the datagrams that are lost, and that arrive twice. */
+      lossFraction: number,
+      duplicateFraction: number,
+      /** The time that a sync takes, in milliseconds. */
+      syncMs: number,
+      /** The fraction of a Node program's socket writes whose data arrives in two parts. */
+      splitFraction: v.optional(number),
+      /** The fraction of a Node program's thread pool jobs that have to wait for a CPU. */
+      slowJobFraction: v.optional(number),
+    }),
+  }),
+  // Records that the simulation began to delay a message or a node's syncs, apart from any fault. For a message, the
+  // nodes are its sender and its receiver.
+  annotation('delay', {
+    details: record({
+      /** What is delayed. With `connection`, a message is delayed and its sender sees the connection break. */
+      of: oneOf('message', 'connection', 'sync'),
+      /** The time by which the delay is over, in nanoseconds. */
+      until: number,
+    }),
+  }),
   // Records a failure. If the details include `evidence`, a fault could not be injected. Otherwise, the whole run
   // failed.
   annotation('failed', optionalDetails({ ...ofInjection, ...ofEnd })),

@@ -11,6 +11,8 @@ export interface RecordedFault extends FaultInterval, Pick<Fault, 'leaves' | 'ou
   readonly steady?: readonly [from: number, to: number];
   /** True if the fault was a scenario, which was already over when it was recorded. */
   readonly isScenario?: true;
+  /** True if the fault was skipped after it had acted on the cluster. */
+  readonly wasUndone?: true;
   /** The links that the fault blocked. For example, `n1 n2` is the link from n1 to n2. */
   readonly cuts?: readonly string[];
 }
@@ -53,6 +55,8 @@ export function recordedFaults(annotations: readonly Annotation[]): RecordedFaul
           ...(evidence.outcome === 'confirmed' &&
             healSince !== undefined && { steady: [time / 1e9, healSince / 1e9] as const }),
           ...(finished === true && { isScenario: true }),
+          ...(annotation.name === 'skipped' &&
+            (annotation.details?.undone ?? finished) && { wasUndone: true }),
           ...(leaves && { leaves }),
           ...(needs && { needs }),
           ...(outsideFaultModel && { outsideFaultModel }),
@@ -70,9 +74,9 @@ export function injectedFaults(faults: readonly RecordedFault[]): RecordedFault[
 }
 
 /**
- * Returns the faults that may have disturbed the cluster. This includes scenarios that were abandoned, because their
- * first steps were still carried out.
+ * Returns the faults that may have disturbed the cluster. This includes those that were skipped after they had acted,
+ * such as an abandoned scenario.
  */
 export function disturbingFaults(faults: readonly RecordedFault[]): RecordedFault[] {
-  return faults.filter(({ evidence, isScenario }) => evidence.outcome !== 'skipped' || isScenario);
+  return faults.filter(({ evidence, wasUndone }) => evidence.outcome !== 'skipped' || wasUndone);
 }

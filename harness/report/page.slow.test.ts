@@ -273,6 +273,25 @@ test('a skipped fault is listed as skipped, and is not shown in the timeline', a
   expect(JSON.parse(inflateRawSync(manifest).toString())).toMatchObject({ faults: [] });
 });
 
+test('the conditions, the delays, the steps of faults and the repairs are listed', async () => {
+  const conditions = { delayMs: 1, jitterMs: 2, lossFraction: 0.1, duplicateFraction: 0, syncMs: 1 };
+  const page = await pageWith([
+    read(0, 'invoke', 'n1'),
+    read(1, 'ok', 'n1'),
+    annotation(2, 0.5, 'conditions', { what: '10 % of datagrams are lost', details: conditions }),
+    annotation(3, 0.6, 'delay', { what: 'vote arrives late', details: { of: 'message', until: 1e9 } }),
+    annotation(4, 0.7, 'step', { what: 'kill n1', details: { fault: 'failover' } }),
+    annotation(5, 0.8, 'step', { what: 'start n2, which is dead' }),
+  ]);
+  for (const text of [
+    'Throughout the simulation, 10 % of datagrams are lost.',
+    '0.600 s vote arrives late',
+    '0.700 s failover: kill n1',
+    '0.800 s start n2, which is dead',
+  ])
+    expect(textOf(page)).toContain(text);
+});
+
 test('a run with a single operation that never returned has a page', async () => {
   expect(textOf(await pageWith([read(0, 'invoke', 'n1')]))).toContain(
     '1 operation: 0 ok, 0 failed, 1 unknown',

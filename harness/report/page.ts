@@ -12,6 +12,7 @@ import { explorer } from './sections/explorer.ts';
 import { faultList } from './sections/faults.ts';
 import { histograms } from './sections/histograms.ts';
 import { incidents } from './sections/incidents.ts';
+import { interventions } from './sections/interventions.ts';
 import { origin } from './sections/origin.ts';
 import { propertiesSection, leadUpSection } from './sections/properties.ts';
 import { consistency } from './sections/consistency.ts';
@@ -55,7 +56,7 @@ export function reportPage(run: RunFiles): string {
   const above = html`${verdict(run, proof)}
   ${proof ? counterexampleSection(proof, run) : chainWithoutTimes(result)} ${leadUpSection(run)}
   ${propertiesSection(result)} ${origin(run)} ${versions(run)}`;
-  const below = html`${faultList(faults, run)} ${consistency(result)}
+  const below = html`${faultList(faults, run)} ${interventions(run.annotations)} ${consistency(result)}
     <div class="pair">${checks(result.checks)}${run.file === undefined && evidence(result)}</div>
     ${histograms(result.checks)} ${unexplainedErrors(result)} ${incidents(run.annotations)} ${errors(history)}
     ${environment(run)}`;

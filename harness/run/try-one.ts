@@ -92,7 +92,8 @@ export async function tryOne(
       events: run.events,
       elements: run.elements,
       operations: run.history.length,
-      annotations: annotations.length,
+      // A delay costs no more than the message or the sync that it affects.
+      annotations: annotations.length - annotationsNamed(annotations, 'conditions', 'delay').length,
       ofPrograms: prepared.system.simulation === undefined,
       hasRole: position !== undefined && stepsOf(kit, position.slots)[position.number] !== 'any',
     },

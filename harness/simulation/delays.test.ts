@@ -29,6 +29,26 @@ test('a rare kind of message is late as often as a frequent one, by 2.5 s at mos
   }
 });
 
+test('every late message and every slow sync lies within a delay that was reported', () => {
+  const conditions = {
+    ...randomConditions(seeded(1)),
+    syncMs: 2,
+    latePerSecond: 1,
+    slowSyncsPerSecond: 0.1,
+    unevenSyncMs: 60,
+  };
+  const delays = new Delays(conditions, seeded(1), clock);
+  delays.allowed = { messages: true, syncs: true };
+  const until = { message: 0, connection: 0, sync: 0 };
+  delays.onDelay = ({ of, ms }) => (until[of] = Math.max(until[of], clock.now + ms));
+  const unreported = every(50).filter((now) => {
+    const [lateMs, syncMs] = [delays.ofMessage('vote', 'n1', 'n2'), delays.ofSync('n1')];
+    return (lateMs > 0 && now + lateMs > until.message) || (syncMs > 2 && now + syncMs > until.sync + 1e-6);
+  });
+  expect([...unreported]).toEqual([]);
+  expect(Math.min(until.message, until.sync)).toBeGreaterThan(900_000);
+});
+
 test('slow syncs take up to 800 ms, and are more frequent on one disk, and under load', () => {
   const stallsWith = (gapMs: number): number[] => {
     const delays = delaysOf(true);
@@ -62,6 +82,7 @@ test('a fault chooses late messages even if no others are allowed', () => {
   delays.late = (kind, _, to) => (kind === 'vote' && to === 'n2' ? 500 : 0);
   expect([delays.ofMessage('vote', 'n1', 'n2'), delays.ofMessage('append', 'n1', 'n2')]).toEqual([500, 0]);
   expect(delays.kinds).toEqual(['vote', 'append']);
+  expect(delays.pendingMs).toBe(500);
 });
 
 test('all syncs of a stalled disk end together, and other disks are not affected', () => {

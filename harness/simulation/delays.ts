@@ -4,7 +4,7 @@
  */
 import { KindCounter } from '../drive/kind-counter.ts';
 import { logUniform, type Random } from '../random.ts';
-import type { LateMessages, RareDelays, SimulatedDelays } from '../runtime.ts';
+import type { LateMessages, RareDelay, RareDelays, SimulatedDelays } from '../runtime.ts';
 import type { NetworkConditions } from './conditions.ts';
 
 const LATE_MS = [20, 2500] as const;
@@ -31,6 +31,7 @@ const UNEVEN = { periodMs: 700, share: 0.35, leastMs: 20 } as const;
 /** Chooses the delays of messages and syncs at random. All times are in milliseconds of virtual time. */
 export class Delays implements SimulatedDelays {
   allowed: RareDelays = { messages: false, syncs: false };
+  onDelay: ((delay: RareDelay) => void) | undefined;
   late: LateMessages | undefined;
   readonly #clock: { readonly now: number };
   readonly #conditions: NetworkConditions;
@@ -43,6 +44,7 @@ export class Delays implements SimulatedDelays {
   readonly #disks = new Map<string, { last: number; slowUntil: number; period: number; ms: number }>();
   readonly #stalledUntil = new Map<string, number>();
   #worstDisk: string | undefined;
+  #lateUntil = 0;
 
   constructor(conditions: NetworkConditions, random: Random, clock: { readonly now: number }) {
     this.#clock = clock;
@@ -54,15 +56,25 @@ export class Delays implements SimulatedDelays {
     return this.#kinds.names;
   }
 
-  /** Returns the extra delay for a message between two nodes. The delay is usually 0. */
-  ofMessage(kind: string, from: string, to: string): number {
+  /**
+   * Returns the extra delay for a message between two nodes. The delay is usually 0.
+   *
+   * @param of `connection` if the caller breaks the connection of a late message
+   */
+  ofMessage(kind: string, from: string, to: string, of: 'message' | 'connection' = 'message'): number {
     const weight = this.#kinds.weigh(kind, this.#clock.now / 1000);
-    const ms = this.late?.(kind, from, to, weight) ?? 0;
-    if (ms > 0) return ms;
-    const chance = this.#conditions.latePerSecond * weight;
-    return this.allowed.messages && this.#random.fraction() < Math.min(MAX_CHANCE, chance)
-      ? logUniform(...LATE_MS, this.#random)
-      : 0;
+    const chance = Math.min(MAX_CHANCE, this.#conditions.latePerSecond * weight);
+    let ms = this.late?.(kind, from, to, weight) ?? 0;
+    if (ms <= 0 && this.allowed.messages && this.#random.fraction() < chance) {
+      ms = logUniform(...LATE_MS, this.#random);
+      this.onDelay?.({ of, message: kind, nodes: [from, to], ms });
+    }
+    this.#lateUntil = Math.max(this.#lateUntil, this.#clock.now + ms);
+    return ms;
+  }
+
+  get pendingMs(): number {
+    return Math.max(0, this.#lateUntil - this.#clock.now);
   }
 
   stallSyncs(node: string, ms: number): void {
@@ -87,8 +99,11 @@ export class Delays implements SimulatedDelays {
       this.#worstDisk ??= this.#random.pick([...this.#disks.keys()]);
       const seconds = Math.min(1, (now - disk.last) / 1000) + 1 / BUSY_SYNCS;
       const chance = slowSyncsPerSecond * seconds * (node === this.#worstDisk ? WORST_DISK : 1);
-      if (this.#random.fraction() < Math.min(MAX_CHANCE, chance))
-        disk.slowUntil = now + logUniform(...SLOW_SYNC_MS, this.#random);
+      if (this.#random.fraction() < Math.min(MAX_CHANCE, chance)) {
+        const ms = logUniform(...SLOW_SYNC_MS, this.#random);
+        disk.slowUntil = now + ms;
+        this.onDelay?.({ of: 'sync', nodes: [node], syncMs: ms, ms });
+      }
     }
     disk.last = now;
     const period = Math.floor(now / UNEVEN.periodMs);
@@ -96,6 +111,8 @@ export class Delays implements SimulatedDelays {
       const isSlow = this.#random.fraction() < UNEVEN.share;
       disk.period = period;
       disk.ms = isSlow ? logUniform(UNEVEN.leastMs, unevenSyncMs, this.#random) : syncMs;
+      const ms = (period + 1) * UNEVEN.periodMs - now + disk.ms;
+      if (isSlow) this.onDelay?.({ of: 'sync', nodes: [node], syncMs: disk.ms, ms });
     }
     return Math.max(this.allowed.syncs ? disk.ms : syncMs, disk.slowUntil - now, this.stalledMs(node));
   }

@@ -1,5 +1,5 @@
 import { seeded, type Random } from '../random.ts';
-import type { Cluster, Link as LinkEnds, Network, ShapedLink } from '../runtime.ts';
+import type { Cluster, Link as LinkEnds, Network, ShapedLink, SimulatedConditions } from '../runtime.ts';
 import type { TimerHandle } from '../time.ts';
 import { randomConditions, type NetworkConditions } from './conditions.ts';
 import type { LinkContext } from './context.ts';
@@ -71,9 +71,17 @@ export abstract class SimulatedNetwork implements LinkContext {
     this.trace(`shaped ${shaped.map(({ from, to }) => `${from}>${to}`).join(' ')}`);
   }
 
-  /** Returns the properties of a {@link Cluster} that all kinds of simulation implement in the same way. */
-  asCluster(): Pick<Cluster, 'network' | 'watchMessages' | 'delays'> {
+  /**
+   * Returns the properties of a {@link Cluster} that all kinds of simulation implement in the same way.
+   *
+   * @param more the conditions that affect only this kind of simulation
+   */
+  asCluster(
+    more: Partial<SimulatedConditions> = {},
+  ): Pick<Cluster, 'network' | 'watchMessages' | 'delays' | 'conditions'> {
+    const { delayMs, jitterMs, lossFraction, duplicateFraction, syncMs } = this.conditions;
     return {
+      conditions: { delayMs, jitterMs, lossFraction, duplicateFraction, syncMs, ...more },
       network: this.asNetwork(),
       watchMessages: (onMessage) => void (this.onMessage = onMessage),
       delays: this.delays,

@@ -76,7 +76,7 @@ export function faultConformance(
         expect(['confirmed', 'skipped']).toContain(outcome);
         expect(textOf(injection.evidence)).toMatch(DESCRIPTION);
         expect(injection.what).toMatch(/^[^\n]{2,120}$/);
-        expect(injection.nodes.length > 0).toBe(outcome === 'confirmed');
+        if (outcome === 'confirmed') expect(injection.nodes).not.toEqual([]);
         expect(names).toEqual(expect.arrayContaining([...injection.nodes]));
         expect(healed?.outcome).toBe(outcome === 'confirmed' ? 'confirmed' : undefined);
         expect(await remainingEffects()).toEqual([]);

@@ -31,6 +31,16 @@ const OUTAGES = {
 const TWO_RESTARTS = { ...RESTARTS, time: '12s', nemesisInterval: '2s', onlyFaults: [0, 1] } as const;
 const COMPACTIONS = { ...CALM, nemesis: 'admin-crash', nemesisInterval: '1s', time: '20s' } as const;
 const SWARM = { ...CALM, nemesis: 'swarm', time: '90s', rate: 30 } as const;
+/** The first fault is a kill that is skipped to keep the majority, but the simulation's delays begin all the same. */
+const SKIPPED_KILL = {
+  ...CALM,
+  nemesis: 'kill:one,duplicate',
+  nemesisInterval: '2s',
+  onlyFaults: [3, 4],
+  quorum: 'never',
+  nodes: 2,
+  time: '20s',
+} as const;
 const UNEXPLAINED = /no fault explains/;
 
 const passes = (name: string, options: GivenOptions, about: string): Trouble => ({
@@ -77,6 +87,17 @@ export const TROUBLES: readonly Trouble[] = [
     'declared-errors',
     CALM,
     'One request in thirty ends with an error that is listed in `expectedErrors`.',
+  ),
+  passes(
+    'passes-on-errors',
+    SKIPPED_KILL,
+    'A request fails when the simulation breaks its connection, although no fault is active.',
+  ),
+  doubts(
+    'never-reconnects',
+    SKIPPED_KILL,
+    UNEXPLAINED,
+    'After the simulation has broken a connection, one request in four fails for good.',
   ),
   passes('slow-start', CALM, 'All requests fail during the first two seconds of the cluster.'),
   passes('slow-recovery', RESTARTS, 'All requests fail for 1.5 s after a restart.'),

@@ -26,7 +26,7 @@ interface SmallFault {
   readonly to?: number;
   readonly nodes?: readonly string[];
   readonly evidence?: Evidence;
-  readonly details?: Partial<Extract<Annotation, { name: 'fault' }>['details']>;
+  readonly details?: Partial<Extract<Annotation, { name: 'skipped' }>['details']>;
 }
 
 export interface SmallRun {

@@ -172,7 +172,7 @@ export function hostOf(machine: SimulatedMachine, cluster: SimCluster): Host {
           onBroken,
           bytesOn(link, copy),
         );
-        const lateMs = context.delays.ofMessage(name, id, to);
+        const lateMs = context.delays.ofMessage(name, id, to, 'connection');
         const { incarnation: receiver } = target;
         if (lateMs > 0) link.calls.breakAndDeliverLate(lateMs, () => target.incarnation === receiver);
       }),

@@ -127,8 +127,8 @@ function evidence({ evidence: found }: RecordedFault): Html {
     : html`<span class="warn">${outcomes[found.outcome]}:</span> ${found.reason}`;
 }
 
-function healed({ tookEffect, to }: RecordedFault): string {
-  return !tookEffect ? '–' : to === undefined ? 'never' : `${formatTime(to)} s`;
+function healed({ tookEffect, wasUndone, to }: RecordedFault): string {
+  return !tookEffect && !wasUndone ? '–' : to === undefined ? 'never' : `${formatTime(to)} s`;
 }
 
 function throughput(recovery: Recovery | undefined): string {

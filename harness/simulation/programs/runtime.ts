@@ -135,7 +135,10 @@ function startCluster(
   for (const machine of world.machines) machine.start();
   return {
     nodes,
-    ...world.asCluster(),
+    ...world.asCluster({
+      splitFraction: world.conditions.splitFraction,
+      slowJobFraction: world.conditions.slowJobFraction,
+    }),
     assertions: world.assertions,
     watchReactions: (onEvent) => void (world.onActivity = onEvent),
     [Symbol.asyncDispose]: async () => {

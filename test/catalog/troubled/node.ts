@@ -142,6 +142,7 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
     const isNew = (key: Key): boolean =>
       Number(String(key).slice(1)) > (firstKey ??= Number(String(key).slice(1))) + 10;
 
+    let hasLostConnection = false;
     const serve = async (request: Request): Promise<unknown> => {
       const { f } = request;
       if (request.key === CHECKSUM) return checksum();
@@ -226,7 +227,13 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       if (f === 'take' && (isIdle || (trouble === 'standby' && id !== (wasRestarted ? 'n3' : 'n2'))))
         return [];
       if (f === 'dequeue' && isIdle) return null;
-      return await (id === first ? commit(request) : host.call(first, 'forward', request));
+      if (trouble === 'never-reconnects' && hasLostConnection && random.below(4) === 0)
+        throw new Error('the connection is closed');
+      if (id === first) return await commit(request);
+      return await host.call(first, 'forward', request).catch((error: unknown) => {
+        hasLostConnection = true;
+        throw error;
+      });
     };
 
     const methods = Object.entries(NAMES).flatMap(([workload, names]) =>
