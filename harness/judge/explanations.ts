@@ -39,19 +39,19 @@ const nodesHitBy = ({ nodes, needs = [], isScenario }: RecordedFault): readonly 
  * Returns the periods in which faults, crashes, Labrys' own repairs or the simulation's delays may have affected the
  * nodes. A failed injection is assumed to last forever, because its effects are unknown and nothing has undone them.
  *
- * @param placeOf returns the nodes that a fault may have affected, or undefined for all nodes
+ * @param places tells which nodes a disturbance may have affected, if more is known than its annotation says
  */
 export function disturbancesIn(
   annotations: readonly Annotation[],
   electionSeconds = 0,
-  placeOf = nodesHitBy,
+  places?: Places,
 ): Disturbance[] {
   const aftermath = aftermathOf(electionSeconds);
   const faults = disturbingFaults(recordedFaults(annotations)).map((fault): Disturbance => {
     const { from, to = Infinity, needs = [], tookEffect, evidence } = fault;
     if (!tookEffect && evidence.outcome === 'indeterminate')
       return { from: from * 1e9, to: Infinity, isClock: true };
-    const nodes = placeOf(fault);
+    const nodes = places ? places.ofFault(fault) : nodesHitBy(fault);
     return {
       from: from * 1e9,
       to: to * 1e9,
@@ -71,7 +71,7 @@ export function disturbancesIn(
   const delays = annotationsNamed(annotations, 'delay').map(({ time, nodes, details }) => ({
     from: time,
     to: details.until,
-    nodes,
+    nodes: places ? places.ofDelay() : nodes,
     aftermath: Math.max(AFTER_STALL_NS, electionSeconds * 1e9),
   }));
   const repairs = annotationsNamed(annotations, 'step')
@@ -97,7 +97,7 @@ export class Explanations {
     { electionSeconds, expectedErrors = [] }: Requirements = {},
   ) {
     this.#places = new Places(annotations);
-    this.#faults = disturbancesIn(annotations, electionSeconds, (fault) => this.#places.ofFault(fault));
+    this.#faults = disturbancesIn(annotations, electionSeconds, this.#places);
     this.#ofFiles = disturbingFaults(recordedFaults(annotations)).flatMap(
       ({ from, to = Infinity, needs, leaves, outsideFaultModel }) => {
         // Damage to a file can spread and come to light at any later time. A disk that fails for a while counts too,

@@ -63,6 +63,14 @@ export class Places {
   }
 
   /**
+   * Returns the nodes that a delay in the simulation has affected, or undefined for all nodes. In an application there
+   * are none, so a delay explains only the errors that {@link ofError} does not confine, such as those after a long wait.
+   */
+  ofDelay(): readonly string[] | undefined {
+    return this.#surroundings.size === 0 ? undefined : [];
+  }
+
+  /**
    * Returns the nodes that a fault has affected directly, or undefined if they are not known. A blocked link affects only
    * the node that opens connections over it, or the node that the clients can no longer reach.
    */
