@@ -58,6 +58,8 @@ export interface KitSystem<M extends Messages, Ops extends Messages> {
   readonly limits?: NonNullable<System['limits']>;
   /** The errors that are normal even without a fault. See {@link System.expectedErrors}. */
   readonly expectedErrors?: System['expectedErrors'];
+  /** The protocol's known problems. See {@link System.known}. */
+  readonly known?: System['known'];
   /** Workload options to use with this protocol. They are needed if its clients support only part of a workload. */
   readonly workloads?: NonNullable<System['workloads']>;
   /** See {@link System.specification}. A node records an event with `host.log(JSON.stringify(event))`. */
@@ -152,6 +154,7 @@ export function kitSystem<M extends Messages, Ops extends Messages>(kit: KitSyst
     ...(kit.monotonicLeases && { monotonicLeases: true }),
     limits: kit.limits,
     expectedErrors: kit.expectedErrors,
+    known: kit.known,
     specification: kit.specification,
     ...(kit.roles && { roles: rolesFrom(kit.roles) }),
     membership: kit.membership,

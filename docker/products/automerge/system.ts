@@ -1,9 +1,11 @@
 import { librarySystem } from '../local-first/library-system.ts';
 import protocol from './automerge.ts';
+import { known } from './known.ts';
 
 export default librarySystem({
   name: 'automerge',
   about: 'an Automerge document on each node; sessions carry the document’s heads',
+  known,
   npm: ['@automerge/automerge', 3],
   module: new URL('./automerge.ts', import.meta.url),
   protocol,

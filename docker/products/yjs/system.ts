@@ -1,9 +1,11 @@
 import { librarySystem } from '../local-first/library-system.ts';
 import protocol from './yjs.ts';
+import { known } from './known.ts';
 
 export default librarySystem({
   name: 'yjs',
   about: 'a Yjs map (Y.Map) on each node; sessions carry its state vector',
+  known,
   npm: ['yjs', 13],
   module: new URL('./yjs.ts', import.meta.url),
   protocol,
