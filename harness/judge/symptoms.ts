@@ -67,8 +67,12 @@ export function symptomsOf(plan: Plan, outcome: Outcome, events: Events): Sympto
   return all.some(({ known }) => known) ? all : all.map(({ name }) => ({ name }));
 }
 
-const descriptionOf = ({ symptom: _, when: __, ...description }: PlannedProblem): Symptom['known'] =>
-  description;
+const descriptionOf = ({ reason, issue, until, source }: PlannedProblem): Symptom['known'] => ({
+  reason,
+  issue,
+  until,
+  source,
+});
 
 /**
  * Returns the violations and the bad news of a run. Only if there are none does it return what else prevented a verdict,

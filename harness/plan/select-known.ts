@@ -33,9 +33,11 @@ function select(
   prefix: string,
 ): readonly PlannedProblem[] {
   const now = new Date().toISOString();
-  return entries.flatMap(({ signature, required: _, ...entry }) => {
+  return entries.flatMap(({ signature, reason, issue, when, until }) => {
     const symptom = withoutPrefix(signature, prefix);
-    return symptom === undefined || hasExpired(entry, now) ? [] : { ...entry, symptom, source };
+    return symptom === undefined || hasExpired({ until }, now)
+      ? []
+      : { symptom, reason, issue, when, until, source };
   });
 }
 

@@ -18,7 +18,7 @@ import { ConcurrentTests, MOST_UNSTARTED } from './concurrent-tests.ts';
 import type { Observer, Run } from './run-test.ts';
 import { inStartingOrder, type Place, placeOf } from './side-by-side.ts';
 import type { FinishedPart, RealSwarmOptions } from './swarm-part.ts';
-import { NO_TESTS, outcomeWords, whyNoVerdict, withTest } from './swarm-totals.ts';
+import { NO_TESTS, outcomeWords, withTest } from './swarm-totals.ts';
 
 /** One in this many tests starts its nodes without their initial data, because first starts have bugs too. */
 const FROM_NOTHING = 6;
