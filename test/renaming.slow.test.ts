@@ -139,8 +139,9 @@ async function reportsOn(picture: Picture, names: readonly string[]) {
 }
 
 async function expectOnlyNamesToChange(picture: Picture, all: readonly string[]): Promise<void> {
-  // The checker of unique ids does not accept a status, such as `ok` or `failed`, as an id.
-  const names = picture.checker === 'unique-ids' ? all.filter((name) => !isStatus(name)) : all;
+  // No checker accepts a status, such as `ok` or `failed`, as an id or as a value that was never written.
+  const isRejected = (await reportsOn(picture, all)).json.includes('"reasonKind": "check undecided"');
+  const names = isRejected ? all.filter((name) => !isStatus(name)) : all;
   const [awkward, neutral] = [
     await reportsOn(picture, names),
     await reportsOn(picture, names.map(toCyrillic)),

@@ -32,26 +32,24 @@ export function* unlikeWritten(
     const hasSteps = takesSteps && (isSteps(operation.input, true) || isSteps(operation.output, true));
     return (hasSteps ? TRANSACTION.values : finders[history.f[id]])?.(operation) ?? [];
   };
-  const stored = new Map<string, unknown>();
+  const stored = new StoredForms();
+  let example: unknown = null;
   const statuses = new Set<unknown>();
   let hasAdds = false;
   for (let id = 0; id < history.length; id++)
     for (const [role, value = null] of valuesIn(id)) {
       if (role !== 'written' && role !== 'added') continue;
       hasAdds ||= role === 'added';
-      stored.set(formOf(value), value);
+      stored.add(value);
+      example ??= value;
       if (isStatus(value)) statuses.add(value);
     }
-  const example = [...stored.values()].find((value) => value !== null) ?? null;
-  const expected =
-    stored.size === 0
-      ? 'a value instead of a status'
-      : `a result of the same form as the written values, such as ${print(example)}`;
-  // An empty list looks like any other list.
-  if ([...stored.values()].some(Array.isArray)) stored.set(formOf([]), []);
+  const expected = stored.isEmpty
+    ? 'a value instead of a status'
+    : `a result of the same form as the written values, such as ${print(example)}`;
   const isAlike = (value: unknown): boolean => {
     if (isStatus(value)) return statuses.has(value);
-    return stored.size === 0 ? SUCCESS.matches(value) : stored.has(formOf(value));
+    return stored.isEmpty ? SUCCESS.matches(value) : stored.has(value);
   };
   const isInitial = (value: unknown): boolean =>
     initial !== undefined && canonical(value) === canonical(initial);
@@ -129,19 +127,48 @@ export function accessesOf({ f, key, input, output }: Operation): readonly Acces
   return isSteps(steps) ? (steps as readonly Access[]) : [];
 }
 
+/** The forms of a number of values, and the forms of their elements and fields. */
+class StoredForms {
+  readonly #forms = new Set<string>();
+  readonly #parts = new Map<string, StoredForms>();
+
+  get isEmpty(): boolean {
+    return this.#forms.size === 0;
+  }
+
+  add(value: unknown, depth = FORM_DEPTH): void {
+    this.#forms.add(formOf(value));
+    if (depth === 0) return;
+    for (const [name, part] of partsOf(value)) {
+      if (!this.#parts.has(name)) this.#parts.set(name, new StoredForms());
+      this.#parts.get(name)?.add(part, depth - 1);
+    }
+  }
+
+  /** Returns whether a value has one of the forms. A part may have any form if no added value has such a part. */
+  has(value: unknown): boolean {
+    return (
+      this.#forms.has(formOf(value)) &&
+      partsOf(value).every(([name, part]) => this.#parts.get(name)?.has(part) ?? true)
+    );
+  }
+}
+
+/** Returns the fields or elements of a value that are not null. All elements of a list have the same name. */
+function partsOf(value: unknown): readonly (readonly [name: string, part: unknown])[] {
+  if (typeof value !== 'object' || value === null || isSteps(value, true)) return [];
+  const parts = Array.isArray(value) ? value.map((part) => ['[]', part] as const) : Object.entries(value);
+  return parts.filter(([, part]) => !isMissing(part));
+}
+
 /**
- * Returns a string that describes the shape of a value. Objects differ in shape if their fields or the shapes of their
- * fields do, lists if the shapes of their elements do, and transactions if their steps do.
+ * Returns a string that describes the shape of a value, without its parts. Objects with different fields have different
+ * shapes, and so do transactions with different steps.
  */
-function formOf(value: unknown, depth = FORM_DEPTH): string {
+function formOf(value: unknown): string {
   if (typeof value === 'bigint') return 'number';
   if (value === null) return 'null';
-  if (typeof value !== 'object' || depth === 0) return typeof value;
-  const inner = (part: unknown): string => formOf(part, depth - 1);
-  if (!Array.isArray(value)) {
-    const fields = Object.entries(value).map(([name, field]) => `${name}:${inner(field)}`);
-    return `{${fields.toSorted().join()}}`;
-  }
-  if (isSteps(value, true)) return `steps ${value.map(([name]: readonly unknown[]) => name).join()}`;
-  return `[${[...new Set(value.map(inner))].toSorted().join()}]`;
+  if (typeof value !== 'object') return typeof value;
+  if (!Array.isArray(value)) return `{${Object.keys(value).toSorted().join()}}`;
+  return isSteps(value, true) ? `steps ${value.map(([name]: readonly unknown[]) => name).join()}` : 'list';
 }

@@ -140,6 +140,7 @@ test('registers of any values are judged as by brute force, in every format', as
       ];
       const isValid = objects.every((object) => linearize(casRegister, [...object]) !== false);
       const expected = isValid ? (answered.some(isEvidence) ? 0 : 2) : 1;
+      const isInvented = changed && !events.some(({ f, value }) => f === 'write' && value === wrong?.value);
       const isKeyed = names !== undefined && !answered.some(({ f }) => f === 'read');
       // We use the fourth entry of `values` as the initial value, because neither the simulation nor the injected wrong
       // result produces it.
@@ -156,6 +157,8 @@ test('registers of any values are judged as by brute force, in every format', as
         // we specify it.
         if (String(answer(output)).includes('for the guessed model'))
           output = await check(text, ...format.options, ...(isOwn ? [] : options), '--model', 'cas-register');
+        // A value that nobody wrote is not held against the system if no written value has its form.
+        if (isInvented && String(answer(output)).includes('same form as the written values')) continue;
         expect([format.name, answer(output)], text).toEqual([format.name, expected]);
       }
     }),

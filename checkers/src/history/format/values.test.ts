@@ -9,24 +9,28 @@ import { readHistory, type ReadOptions } from './read-history.ts';
 
 const context = { deadline: Infinity, now: () => 0, memoryBytes: 1e9 };
 
-/** Returns whether the checker allows a register to return `read` after `written` was written to it. */
+/**
+ * Returns whether the checker allows a register to return `read` after `written` was written to it. An earlier write of
+ * `read` ensures that the checker expects a value of that form.
+ */
 async function canRead(written: string | Uint8Array, read: string | Uint8Array, format: 'edn' | 'jsonl') {
-  const text =
+  const events = [
+    ['invoke', 'write', read],
+    ['ok', 'write'],
+    ['invoke', 'write', written],
+    ['ok', 'write'],
+    ['invoke', 'read'],
+    ['ok', 'read', read],
+  ] as const;
+  const text = events.flatMap(([type, f, value], i) =>
     format === 'edn'
-      ? [
-          '{:process 0 :type :invoke :f :write :value ',
-          written,
-          '}\n{:process 0 :type :ok :f :write}\n{:process 1 :type :invoke :f :read}\n{:process 1 :type :ok :f :read :value ',
-          read,
-          '}\n',
-        ]
+      ? [`{:process 0 :type :${type} :f :${f}`, ...(value ? [' :value ', value] : []), '}\n']
       : [
-          '{"index":0,"time":0,"process":0,"type":"invoke","f":"write","value":',
-          written,
-          '}\n{"index":1,"time":0,"process":0,"type":"ok","f":"write"}\n{"index":2,"time":0,"process":1,"type":"invoke","f":"read"}\n{"index":3,"time":0,"process":1,"type":"ok","f":"read","value":',
-          read,
+          `{"index":${i},"time":0,"process":0,"type":"${type}","f":"${f}"`,
+          ...(value ? [',"value":', value] : []),
           '}\n',
-        ];
+        ],
+  );
   const { history } = readHistory<CasRegisterOps>(Buffer.concat(text.map((part) => Buffer.from(part))), {
     format,
   });

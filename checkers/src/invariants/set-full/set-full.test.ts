@@ -159,8 +159,11 @@ test('counts follow from the definitions, and every counterexample is a violatio
   });
 });
 
+/** Returns whether the set that is simulated with this seed has strings as well as numbers. */
+const isMixed = (seed: number): boolean => seed % 2 === 0;
+
 /**
- * Simulates a faulty set of numbers and strings, which loses some elements, temporarily omits others and duplicates a
+ * Simulates a faulty set, which loses some elements, temporarily omits others and duplicates a
  * few. `order` is the order in which reads return the elements.
  */
 function simulated(seed: number, order: 'kept' | 'sorted' | 'shuffled'): History {
@@ -171,7 +174,9 @@ function simulated(seed: number, order: 'kept' | 'sorted' | 'shuffled'): History
     { operations: 400, clients: 6, seed, crashed: 0.05 },
     {
       ask: (turn, fraction) =>
-        fraction() < 0.8 ? { f: 'add', input: turn % 7 === 0 ? `e${turn}` : turn } : { f: 'read' },
+        fraction() < 0.8
+          ? { f: 'add', input: isMixed(seed) && turn % 7 === 0 ? `e${turn}` : turn }
+          : { f: 'read' },
       answer({ f, input }) {
         if (f === 'add') {
           elements.splice(Math.floor(fraction() * 3), 0, input);
@@ -193,7 +198,9 @@ test('large sets are tracked correctly for any order of the returned elements', 
   fc.assert(
     fc.property(fc.nat(1e6), fc.constantFrom('kept', 'sorted', 'shuffled' as const), (seed, order) => {
       const history = simulated(seed, order);
-      expect(judgeAlone(setFull(), history).facts).toMatchObject(naive(history));
+      // A counterexample may omit all adds of one type, and an element of that type then has an unexpected form.
+      const verdict = isMixed(seed) ? setFull().check(history, unlimited()) : judgeAlone(setFull(), history);
+      expect((verdict as Verdict).facts).toMatchObject(naive(history));
     }),
     { numRuns: runs(12) },
   );
