@@ -17,6 +17,13 @@ const OF_REGISTERS = under('register/linearizable', [
   'not linearizable',
 ]);
 
+const FAILOVER = {
+  reason:
+    'Replication is asynchronous, so a failover can lose acknowledged writes, and a primary that has been replaced goes on serving its clients for a while.',
+  issue: 'https://redis.io/docs/latest/operate/oss_and_stack/management/replication/',
+  when: { during: ['leader change'], options: { wait: ['0'] } },
+};
+
 /** The problems of asynchronous replication, which Redis and Valkey have both with Sentinel and in a cluster. */
 export const failoverProblems: readonly KnownProblem[] = [
   {
@@ -31,16 +38,11 @@ export const failoverProblems: readonly KnownProblem[] = [
         'not linearizable',
       ]),
       ...under('list-append/*', ['incompatible order', 'lost update', ...CYCLES]),
-      ...under('sessions/causal', ['missed write', 'overwritten value', 'conflicting orders']),
-      'sessions/convergence/lost',
       'counter/counter bounds/lost update',
       'unique-ids/unique ids/duplicate id',
       'bank/*/impossible balances',
     ],
-    reason:
-      'Replication is asynchronous, so a failover can lose acknowledged writes, and a primary that has been replaced goes on serving its clients for a while.',
-    issue: 'https://redis.io/docs/latest/operate/oss_and_stack/management/replication/',
-    when: { during: ['leader change'], options: { wait: ['0'] } },
+    ...FAILOVER,
   },
   {
     signature: OF_REGISTERS,
@@ -60,6 +62,13 @@ export const failoverProblems: readonly KnownProblem[] = [
 
 export const known: readonly KnownProblem[] = [
   ...failoverProblems,
+  {
+    signature: [
+      ...under('sessions/causal', ['missed write', 'overwritten value', 'conflicting orders']),
+      'sessions/convergence/lost',
+    ],
+    ...FAILOVER,
+  },
   {
     signature: 'queue/stored data/wrong stored data',
     reason: 'A replica does not learn how many entries a consumer group has read.',
