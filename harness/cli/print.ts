@@ -1,6 +1,5 @@
 import { dirname } from 'node:path';
 import { styleText } from 'node:util';
-import { escapeControls } from 'knossos-js/results';
 import { updateOverview } from '../nightly/overview/overview.ts';
 import type { Plan } from '../record/plan.ts';
 import type { Result } from '../record/result.ts';
@@ -111,12 +110,11 @@ export class RunPrinter {
   /** Ends a swarm that went on after a violation. Each verdict has been printed, but may have scrolled out of sight. */
   #printViolations(violations: readonly DistinctViolation[]): void {
     printOut(`\nThe swarm found ${plural(violations.length, 'distinct violation')}.\n`);
-    for (const { signatures, tests, ...run } of violations) {
+    for (const { tests, ...run } of violations) {
       const [first, ...others] = tests.map(String);
       const list = `${others.length > 1 ? 'tests' : 'test'} ${new Intl.ListFormat('en-GB').format(others)}`;
       const again = others.length > 0 ? `, and again in ${list}` : '';
-      const names = signatures.map((signature) => `\n  ${escapeControls(signature)}`).join('');
-      printOut(`\n✗ Found in test ${first}${again}:${names}\n`);
+      printOut(`\n✗ Found in test ${first}${again}:\n`);
       this.#printClosing(run, run.result);
     }
   }

@@ -35,9 +35,7 @@ export interface Concluded extends Judged, Pick<Run, 'annotations' | 'interrupte
 
 /** A run that was the first of its swarm to show a violation. */
 export interface DistinctViolation extends Judged {
-  /** The signatures that no earlier test had shown. */
-  readonly signatures: readonly string[];
-  /** The numbers of all tests that showed one of these signatures, counting from 1. This run's number comes first. */
+  /** The numbers of all tests that showed one of its new signatures, counting from 1. This run's number comes first. */
   readonly tests: readonly number[];
 }
 
@@ -210,7 +208,7 @@ class FinishedTests {
         .filter((part) => unknownViolationsOf(part).some((one) => signatures.includes(one)))
         .map(({ number }) => number + 1);
       const { folder, plan, result, number } = first;
-      return { folder, plan, result, signatures, tests: [number + 1, ...again.toSorted((a, b) => a - b)] };
+      return { folder, plan, result, tests: [number + 1, ...again.toSorted((a, b) => a - b)] };
     });
     return found.toSorted(({ tests: [a = 0] }, { tests: [b = 0] }) => a - b);
   }

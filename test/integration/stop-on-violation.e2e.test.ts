@@ -118,11 +118,11 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'a swarm on real nodes'), () 
     const [, summary = ''] = stdout.split('The swarm found 2 distinct violations.');
     expect(summary.match(/Found in test \d|(?<=\/)(register|unique-ids)(?=\/)|reproduce/g)).toEqual([
       'Found in test 1',
+      'reproduce',
       'register',
-      'reproduce',
       'Found in test 2',
-      'unique-ids',
       'reproduce',
+      'unique-ids',
     ]);
   });
 
