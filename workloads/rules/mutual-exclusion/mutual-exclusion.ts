@@ -44,7 +44,8 @@ export interface MutualExclusionOptions {
 
 const TOKEN = forms.orNone(forms.NUMBER);
 const GRANT = forms.tupleOf({
-  token: TOKEN,
+  // A service without fencing tokens may give each grant a name instead.
+  token: forms.orNone(forms.NAME),
   lease: forms.orNone(forms.anyOf(forms.NUMBER, forms.exactly('renewed'))),
 });
 
