@@ -56,8 +56,11 @@ export class ViewService {
 
   async ping(from: string, { boot, acknowledges, position, silent }: Ping): Promise<View> {
     const now = this.#clock.monotonic();
-    this.#lastPings.set(from, { at: now, boot, position });
     const view = this.#view;
+    // A ping that was sent before a restart can arrive after it. It must not be taken for another restart, because a
+    // primary that has restarted is replaced without waiting for its lease to expire.
+    const latestBoot = this.#lastPings.get(from)?.boot ?? (from === view?.primary ? view.boot : 0);
+    if (boot >= latestBoot || !this.#isAlive(from)) this.#lastPings.set(from, { at: now, boot, position });
     if (view && from === view.primary && this.#isSameBoot(boot, view)) {
       for (const backup of silent) this.#unreachableUntil.set(backup, now + UNREACHABLE_MS);
       if (acknowledges === view.number && !this.#acknowledged) this.#store(view, true);
