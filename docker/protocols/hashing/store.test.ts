@@ -1,3 +1,4 @@
+import { setImmediate } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { openJournal } from '../../../harness/kit/journal.ts';
 import type { Host } from '../../../harness/kit/index.ts';
@@ -5,8 +6,11 @@ import { slotOf, SLOTS, STRIPE } from './hash.ts';
 import type { HashMessages, SlotTransfer } from './messages.ts';
 import { Store } from './store.ts';
 
-/** Creates a node that owns all slots. The test controls when the node's calls get their replies. */
-function makeOwner(): {
+/**
+ * Creates a node that owns all slots. The test controls when the node's calls get their replies, and `sync` decides
+ * when a sync of its disk finishes.
+ */
+function makeOwner(sync = async (): Promise<void> => {}): {
   readonly store: Store;
   readonly replies: (() => void)[];
   readonly sent: SlotTransfer[];
@@ -16,7 +20,7 @@ function makeOwner(): {
   const host = {
     id: 'n1',
     stores: () => {},
-    disk: openJournal({ records: [], write: () => {}, sync: async () => {} }),
+    disk: openJournal({ records: [], write: () => {}, sync }),
     call: (_to: string, _name: string, transfer: SlotTransfer) => {
       sent.push(transfer);
       return new Promise<void>((reply) => replies.push(reply));
@@ -41,4 +45,19 @@ test('a repeated migration does not delete a slot that has returned since', asyn
   replies[0]?.();
   await first;
   expect(await store.get('x')).toBe(7);
+});
+
+test('a repeated migration is not confirmed before the end of the first attempt is durable', async () => {
+  let stall: PromiseWithResolvers<void> | undefined;
+  const { store, replies } = makeOwner(async () => stall?.promise);
+  const migration = { epoch: 2, stripe: 0, owners: Array<number>(STRIPE).fill(1) };
+  const first = store.migrate(migration);
+  await expect.poll(() => replies.length).toBe(1);
+  stall = Promise.withResolvers();
+  replies[0]?.();
+  await setImmediate();
+  const second = store.migrate(migration);
+  expect(await Promise.race([second, setImmediate('waiting')])).toBe('waiting');
+  stall.resolve();
+  await Promise.all([first, second]);
 });

@@ -101,7 +101,12 @@ export class Store {
       epoch,
       transfers: this.#transfersOf(before, epoch, number, owners),
     };
-    if (leaving.transfers.length === 0) return 0;
+    if (leaving.transfers.length === 0) {
+      // An earlier attempt may have cleared `leaving` without having synced it yet. If a crash brought that record back
+      // after the epoch had ended, the new owners would reject its transfers for ever.
+      await this.#host.disk.sync();
+      return 0;
+    }
     const leavingSlots = new Set(leaving.transfers.flatMap(({ transfer }) => transfer.slots));
     const withoutLeaving = (stripe: Stripe): Stripe => ({
       ...stripe,
