@@ -2,8 +2,8 @@
  * A problem that is already known, such as a documented weakness or a bug that has not been fixed yet. A system lists
  * its own in {@link System.known}, and a project can list more in its configuration.
  *
- * A known problem never changes the verdict of a test. If everything that went wrong in a test is known, Labrys says so,
- * and the test neither ends nor fails a swarm or a nightly run. See docs/how-to/known-problems.md.
+ * A known problem never changes the verdict of a test. If everything that went wrong in a test is known, Labrys says
+ * so, and the test neither ends nor fails a swarm or a nightly run. See docs/how-to/known-problems.md.
  */
 export interface KnownProblem {
   /**
@@ -40,7 +40,8 @@ export interface Circumstances {
   readonly after?: readonly string[];
   /**
    * The faults around which the problem occurs. One of the operations that show the problem must lie between 1 s before
-   * such a fault and 10 s after it. `leader change` stands for any change of leader, together with the faults that led to it.
+   * such a fault and 10 s after it. `leader change` stands for any change of leader, together with the faults that led
+   * to it.
    */
   readonly during?: readonly string[];
   /** Text that the description of the problem must contain, or the last output of the node that failed. */
@@ -66,7 +67,7 @@ export function covers({ signature }: Pick<KnownEntry, 'signature'>, found: stri
   const [wanted, parts] = [partsOf(signature), found.split('/')];
   return (
     wanted.length <= parts.length &&
-    wanted.every((part, i) => part === '*' || part === parts[i]) &&
+    startAlike(wanted, parts) &&
     wanted.includes(NO_VERDICT) === parts.includes(NO_VERDICT)
   );
 }
@@ -77,9 +78,12 @@ export function covers({ signature }: Pick<KnownEntry, 'signature'>, found: stri
  */
 export function withoutPrefix(signature: string, prefix: string): string | undefined {
   const [wanted, parts] = [partsOf(signature), prefix.split('/')];
-  const isMatch = wanted.slice(0, parts.length).every((part, i) => part === '*' || part === parts[i]);
-  return isMatch ? wanted.slice(parts.length).join('/') : undefined;
+  return startAlike(wanted, parts) ? wanted.slice(parts.length).join('/') : undefined;
 }
+
+/** Returns whether two lists of parts match up to the end of the shorter one. A `*` in `wanted` matches any part. */
+const startAlike = (wanted: readonly string[], parts: readonly string[]): boolean =>
+  wanted.slice(0, parts.length).every((part, i) => part === '*' || part === parts[i]);
 
 const partsOf = (signature: string): readonly string[] =>
   signature === '' ? [] : signature.replace(/\/$/, '').split('/');

@@ -1,5 +1,6 @@
 /** Runs one test of a swarm on real nodes, either in the swarm's own process or in a {@link Child}. */
 import { STORED_DATA } from '../drive/stored-data.ts';
+import { RECOVERY } from '../judge/symptoms.ts';
 import { covers, withoutPrefix } from '../known-problem.ts';
 import type { Test } from '../plan/command-line.ts';
 import { prepare, type PreparedTest } from '../plan/prepare.ts';
@@ -19,8 +20,8 @@ export interface RealSwarmOptions extends Pick<Plan, 'night'>, Pick<EngineOption
   /** The number of CPU cores that a swarm may use. With the default of 1, it runs one test at a time. */
   readonly processors?: number;
   /**
-   * The signatures of the violations that have been reported before, and are not fixed yet. Like a known violation, such
-   * a violation ends neither a test nor a swarm on real nodes.
+   * The signatures of the violations that have been reported before, and are not fixed yet. Like a known violation,
+   * such a violation ends neither a test nor a swarm on real nodes.
    */
   readonly reported?: readonly string[];
   /**
@@ -82,6 +83,6 @@ export function stoppingEarly(test: PreparedTest, reported: readonly string[]): 
     hasEarlyVerdict({ workload, options: plan.workload.options, models: modelsOf(plan, workload) }) &&
     // The failure of a script is not certain until it is known whether a fault was beginning at that time.
     workload.name !== COMMANDS &&
-    knownViolations.every((one) => [STORED_DATA, 'recovery'].some((signature) => covers({ signature }, one)));
+    knownViolations.every((one) => [STORED_DATA, RECOVERY].some((signature) => covers({ signature }, one)));
   return stops ? { ...test, knownViolations, plan: { ...plan, stopOnViolation: true } } : test;
 }
