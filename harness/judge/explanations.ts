@@ -1,7 +1,7 @@
 /**
- * Decides whether the things that went wrong in a run have an explanation. Only three things are one: a fault or another
- * recorded disturbance that was close in time and place, the start of the cluster, and a declaration by the system or its client. Whatever is left
- * prevents a pass. See docs/decisions/0017-bad-news-needs-an-explanation.md.
+ * Decides whether the things that went wrong in a run have an explanation. There are only three explanations: a fault
+ * or another recorded disturbance that was close in time and place, the start of the cluster, and a declaration by the
+ * system or its client. Anything unexplained prevents a pass. See docs/decisions/0017-bad-news-needs-an-explanation.md.
  */
 import type { Disturbance } from 'knossos-js';
 import { AFTERMATH_NS, isCloseTo, type Occasion } from 'knossos-js/authoring';
@@ -28,7 +28,9 @@ type Requirements = Pick<Plan['requires'], 'electionSeconds' | 'expectedErrors'>
 
 /** The maximum time that Labrys takes to detect a crash, in nanoseconds. */
 const CRASH_NOTICED = 5e9;
-/** How long errors may continue after the machine has stalled or the simulation has delayed something, in nanoseconds. */
+/**
+ * How long errors may continue after the machine has stalled or the simulation has delayed something, in nanoseconds.
+ */
 const AFTER_STALL_NS = 3e9;
 
 /** Network faults and scenarios can affect more nodes than their annotations list. */

@@ -135,7 +135,8 @@ function isolationsOf(
 }
 
 /**
- * A period during which some nodes were, or may have been, affected by a fault, a crash or a delay. Times are in nanoseconds.
+ * A period during which some nodes were, or may have been, affected by a fault, a crash or a delay. Times are in
+ * nanoseconds.
  */
 interface Loss {
   readonly nodes: readonly string[];

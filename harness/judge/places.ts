@@ -64,7 +64,8 @@ export class Places {
 
   /**
    * Returns the nodes that a delay in the simulation has affected, or undefined for all nodes. In an application there
-   * are none, so a delay explains only the errors that {@link ofError} does not confine, such as those after a long wait.
+   * are none, so a delay explains only the errors that {@link ofError} does not confine, such as those after a long
+   * wait.
    */
   ofDelay(): readonly string[] | undefined {
     return this.#surroundings.size === 0 ? undefined : [];

@@ -75,8 +75,8 @@ const descriptionOf = ({ reason, issue, until, source }: PlannedProblem): Sympto
 });
 
 /**
- * Returns the violations and the bad news of a run. Only if there are none does it return what else prevented a verdict,
- * because a run that goes wrong usually tests too little as well.
+ * Returns the violations and the bad news of a run. Only if there are none does it return what else prevented a
+ * verdict, because a run that goes wrong usually tests too little as well.
  */
 function occurrencesIn({ checks, suspicious, findings, cutShort }: Outcome, events: Events): Occurrence[] {
   const output = annotationsNamed(events.annotations, 'failed').flatMap(

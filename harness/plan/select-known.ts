@@ -7,7 +7,8 @@ import type { TestOptions } from './test-options.ts';
 
 /**
  * Adds the known problems that a test may show to its plan, so that `labrys check` recognizes them too. Those of the
- * configuration come first. Throws a {@link UsageError} if the system's own list refers to something that it does not have.
+ * configuration come first. Throws a {@link UsageError} if the system's own list refers to something that it does not
+ * have.
  *
  * @param requested the options as the user gave them, without the choices of a swarm
  */

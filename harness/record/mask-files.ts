@@ -21,9 +21,9 @@ const CHUNK_BYTES = 4 << 20;
 const OVERLAP_BYTES = 64 << 10;
 
 /**
- * Overwrites each byte of a secret with `*` in the logs and the saved data of a run's nodes. The files keep their sizes,
- * so the offsets in `times.jsonl` remain valid. Symbolic links are not followed. Returns a sentence for each file that
- * could not be masked.
+ * Overwrites each byte of a secret with `*` in the logs and the saved data of a run's nodes. The files keep their
+ * sizes, so the offsets in `times.jsonl` remain valid. Symbolic links are not followed. Returns a sentence for each
+ * file that could not be masked.
  */
 export function maskNodeFiles(run: string, mask = currentMask()): readonly string[] {
   const nodes = join(run, 'nodes');

@@ -1,7 +1,7 @@
 /**
- * A signature names one kind of problem, such as `etcd reads=serializable/register/linearizable/stale read`. It consists of
- * the system with the options that the user gave it, the workload, and the name of a {@link Symptom}. It does not depend
- * on the seed, so the same problem has the same signature every night.
+ * A signature names one kind of problem, such as `etcd reads=serializable/register/linearizable/stale read`. It
+ * consists of the system with the options that the user gave it, the workload, and the name of a {@link Symptom}. It
+ * does not depend on the seed, so the same problem has the same signature every night.
  */
 import { NO_VERDICT } from '../known-problem.ts';
 import { argumentsOf } from '../support/shell-words.ts';
@@ -30,8 +30,8 @@ export function unknownSignaturesOf(plan: Plan, { symptoms = [] }: Result): read
 }
 
 /**
- * Returns the first two parts of a run's signatures. The options are taken from the command that the user wrote, because
- * the command that reproduces one test of a swarm also includes the options that the seed chose.
+ * Returns the first two parts of a run's signatures. The options are taken from the command that the user wrote,
+ * because the command that reproduces one test of a swarm also includes the options that the seed chose.
  */
 export function prefixOf(plan: Plan): string {
   const options = argumentsOf(plan.night?.test ?? plan.partOf?.test ?? plan.reproduce).flatMap(
@@ -52,8 +52,8 @@ export const workloadPartOf = ({ workload, faults }: Pick<Plan, 'workload' | 'fa
 export const isViolation = (signature: string): boolean => !signature.split('/').includes(NO_VERDICT);
 
 /**
- * Returns how a test counts in a swarm or a nightly run. That is `known` if all of its symptoms are known, and `undecided`
- * if only its violations are. Otherwise it is the verdict.
+ * Returns how a test counts in a swarm or a nightly run. That is `known` if all of its symptoms are known, and
+ * `undecided` if only its violations are. Otherwise it is the verdict.
  */
 export function standingOf(run: {
   readonly verdict: RunVerdict;

@@ -129,7 +129,9 @@ const unknownViolationsOf = ({ plan, result }: Pick<Run, 'plan' | 'result'>): re
 
 /** Collects the results of a swarm's tests, in the order in which they end. */
 class FinishedTests {
-  /** The signatures that were reported before, and those that the swarm has found. Known violations are not among them. */
+  /**
+   * The signatures that were reported before, and those that the swarm has found. Known violations are not among them.
+   */
   readonly reported: string[];
   totals = NO_TESTS;
   readonly #count: number;

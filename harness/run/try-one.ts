@@ -22,7 +22,10 @@ export interface Trial extends Required<SwarmOutcome> {
   readonly result: Result;
   /** True if the test ran in reused threads. See {@link TrialRun.hasReused}. */
   readonly hasReused: boolean;
-  /** True if the test found a violation that is not known, or could not start, in which case its swarm runs no more tests. */
+  /**
+   * True if the test found a violation that is not known, or could not start, in which case its swarm runs no more
+   * tests.
+   */
   readonly endsSwarm: boolean;
   readonly work: Work;
   readonly figures: SwarmFigures;

@@ -1,4 +1,7 @@
-/** Handles all output of the `labrys` command. Results go to stdout, and progress and errors go to stderr. Secrets are masked in both. */
+/**
+ * Handles all output of the `labrys` command. Results go to stdout, and progress and errors go to stderr. Secrets are
+ * masked in both.
+ */
 import { Console } from 'node:console';
 import { syncBuiltinESMExports } from 'node:module';
 import { Writable } from 'node:stream';

@@ -255,8 +255,8 @@ function changeOf(
 
 /**
  * Returns whether a test's known result is news. It is if the test failed in its previous nightly run, or if it shows a
- * known problem that none of its earlier nightly runs showed. Random tests often alternate between passing and showing a
- * known problem, which is no change.
+ * known problem that none of its earlier nightly runs showed. Random tests often alternate between passing and showing
+ * a known problem, which is no change.
  */
 function isNewlyKnown(nights: readonly Night[]): boolean {
   const previous = nights.at(-2)?.outcome;

@@ -15,8 +15,9 @@ const nightName = (n: number) => `2026-10-${String(n).padStart(2, '0')}T02-00-00
 
 /**
  * Builds the nightly results of one test from a string. Each word is a night, and each letter is a run: `p` passed, `l`
- * showed the known violation, `u` showed its signature in other circumstances, `n` showed a different violation, `b` showed both, and `c` could not run. A capital
- * letter means that the run reused the most recent seed that showed the known violation.
+ * showed the known violation, `u` showed its signature in other circumstances, `n` showed a different violation, `b`
+ * showed both, and `c` could not run. A capital letter means that the run reused the most recent seed that showed the
+ * known violation.
  */
 function campaign(
   words: string,

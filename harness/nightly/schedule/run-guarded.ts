@@ -163,6 +163,9 @@ async function checkHistory(
   return (await child.call.check({ folder, workload })).result;
 }
 
-/** Masks an error's message and hint, and joins them into one line, such as `no bug called "typo". Available: stale-read`. */
+/**
+ * Masks an error's message and hint, and joins them into one line, such as `no bug called "typo". Available:
+ * stale-read`.
+ */
 export const asOneLine = (message: string, hint: string | undefined): string =>
   masked(hint === undefined ? message : `${message}. ${hint}`).replaceAll(/\s*\n\s*/g, ' ');

@@ -55,7 +55,10 @@ export interface SeedTest {
   readonly tried: SeedTrial;
 }
 
-/** Returns the kinds of failure that a test shows. A known symptom is a different kind from the same one that is not known. */
+/**
+ * Returns the kinds of failure that a test shows. A known symptom is a different kind from the same one that is not
+ * known.
+ */
 function kindsOfFailure({ verdict, isKnown, signatures, result }: SeedTrial): readonly string[] {
   if (verdict === 'could-not-run' && !isKnown) return [verdict];
   const { symptoms = [] } = result ?? {};

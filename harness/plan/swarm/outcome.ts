@@ -16,7 +16,8 @@ export interface SwarmOutcome {
   readonly verdict: RunVerdict;
   /**
    * True if something went wrong that has no explanation, such as a crash or data that could not be read. It is false
-   * for a test that merely tested too little, that the environment kept from starting, or that showed only known problems.
+   * for a test that merely tested too little, that the environment kept from starting, or that showed only known
+   * problems.
    */
   readonly hasBadNews?: boolean;
   /** True if known problems account for the verdict. A test with a known violation may have bad news as well. */
@@ -29,9 +30,9 @@ export const hasNewViolation = ({ verdict, isKnown }: SwarmOutcome): boolean =>
 
 /**
  * Chooses which test is recorded as the result of a swarm. In order of preference, this is a test with a violation that
- * is not known, a test that could not run because of bad news, or any other test with bad news. If there is none and too
- * many tests had no verdict ({@link jointVerdict}), it is the last of those. Otherwise it is the first test with a known
- * violation, the first with another known problem, or the last that passed.
+ * is not known, a test that could not run because of bad news, or any other test with bad news. If there is none and
+ * too many tests had no verdict ({@link jointVerdict}), it is the last of those. Otherwise it is the first test with a
+ * known violation, the first with another known problem, or the last that passed.
  */
 export function recordedOf<Test extends SwarmOutcome>(tests: readonly Test[]): Test {
   const [known, others] = [tests.filter(({ isKnown }) => isKnown), tests.filter(({ isKnown }) => !isKnown)];

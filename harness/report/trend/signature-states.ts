@@ -43,7 +43,8 @@ export interface SignatureState {
 
 /**
  * Returns the status of every kind of violation that a nightly run has shown, except for seeded bugs and the problems
- * that a system itself declares as known, which the user is not expected to fix. Each kind is identified by its signature. Takes O(signatures × runs) time.
+ * that a system itself declares as known, which the user is not expected to fix. Each kind is identified by its
+ * signature. Takes O(signatures × runs) time.
  *
  * A single night without the violation does not prove a fix, because that night's seeds may simply miss it. It is not
  * enough for the original seed to pass either, because any edit can change what a seed produces. A violation counts as
