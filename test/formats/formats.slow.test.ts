@@ -29,6 +29,7 @@ import {
   serializableByForce,
   snapshotIsolatedByForce,
 } from '../../checkers/src/transactions/testing/brute-force.ts';
+import { meansNothing } from '../../checkers/src/forms.ts';
 import { CommandLine, type Output } from './command-line.ts';
 import { FORMATS } from './write-history.ts';
 
@@ -141,6 +142,8 @@ test('registers of any values are judged as by brute force, in every format', as
       const isValid = objects.every((object) => linearize(casRegister, [...object]) !== false);
       const expected = isValid ? (answered.some(isEvidence) ? 0 : 2) : 1;
       const isInvented = changed && !events.some(({ f, value }) => f === 'write' && value === wrong?.value);
+      // A read that returns a word such as `nil` or an empty string has found nothing, unless that word was written.
+      fc.pre(!isInvented || !meansNothing(values[(wrong?.value ?? 0) - 1]));
       const isKeyed = names !== undefined && !answered.some(({ f }) => f === 'read');
       // We use the fourth entry of `values` as the initial value, because neither the simulation nor the injected wrong
       // result produces it.
@@ -234,6 +237,9 @@ test.each(otherModels)('$name: the answer is the same for every format', async (
       const events = isChanged && answered[0]?.f !== 'txn' ? withWrongAnswer(answered, one, other) : answered;
       const checker = checkers.get(model)?.() as Checker;
       const { valid } = await checker.check(tabulate(events).history, unlimited());
+      // A read from the future is a violation only with timestamps, which most formats lack.
+      const untimed = tabulate(events.map(({ time: _time, ...event }) => event)).history;
+      fc.pre((await checker.check(untimed, unlimited())).valid === valid);
       const isProof = model === 'log' || events.some(isEvidence);
       const expected = valid === true && isProof ? 0 : valid === false ? 1 : 2;
       for (const format of FORMATS) {
