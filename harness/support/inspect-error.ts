@@ -1,3 +1,5 @@
+import { reportsIn } from './crash-report.ts';
+
 /** An error, or any other object that was thrown. */
 type Thrown = Readonly<Partial<Record<string, unknown>>>;
 
@@ -56,7 +58,8 @@ export function writeFailure(cause: unknown): string {
  */
 export function errorLine(lines: readonly string[]): string | undefined {
   const nonEmpty = lines.map((line) => line.trim()).filter((line) => line !== '');
-  return nonEmpty.findLast(isErrorLine) ?? nonEmpty.at(-1);
+  const report = reportsIn(lines).findLast(({ isCertain }) => isCertain);
+  return report?.message ?? nonEmpty.findLast(isErrorLine) ?? nonEmpty.at(-1);
 }
 
 /** Whether a line of a program's output looks like the message of an exception or a panic. */

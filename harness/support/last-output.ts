@@ -1,6 +1,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { escapeControls } from 'knossos-js/results';
 import type { ExitStatus } from '../runtime.ts';
+import { reportsIn } from './crash-report.ts';
 import { isErrorLine } from './inspect-error.ts';
 
 /** How many lines at the end of a process's output are searched for an error message. */
@@ -38,7 +39,8 @@ export function printableLine(line: string): string {
  * lot of output follows it, such as the stacks of all threads or a buffer that was flushed on exit.
  */
 export function excerptOf(lines: readonly string[]): readonly string[] {
-  const error = lines.findLastIndex(isErrorLine);
+  const error =
+    reportsIn(lines).findLast(({ isCertain }) => isCertain)?.at ?? lines.findLastIndex(isErrorLine);
   const room = SHOWN_LINES - LAST_LINES - 1;
   // Python prints the stack trace before the error message, whereas other languages print it afterward.
   const stack = lines.findLastIndex((line, i) => i < error && line.startsWith('Traceback '));
