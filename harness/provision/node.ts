@@ -9,14 +9,25 @@ import { groupName } from '../agent/limits/local-groups.ts';
 import { managedGroup } from '../agent/limits/node-group.ts';
 import { agentLimits } from '../agent/limits/node-limits.ts';
 import { EnvironmentError, NodeError } from '../errors.ts';
-import type { ExitStatus, Member, Node, NodeDisk, NodeSize, NodeState, Recipe, Release } from '../runtime.ts';
+import type {
+  CoreDumps,
+  ExitStatus,
+  Member,
+  Node,
+  NodeDisk,
+  NodeSize,
+  NodeState,
+  Recipe,
+  Release,
+} from '../runtime.ts';
 import { excerptOf, SEARCHED_LINES } from '../support/last-output.ts';
 import { collectData, collectLogs, type FetchArchive } from './archive/collect.ts';
 import { assertionVariables } from '../support/assertion-variables.ts';
 import type { AssertionFiles } from './assertion-files.ts';
+import { allowCoreDumps } from './core-dumps.ts';
 import type { ProgressLog } from './docker/engine/progress.ts';
 import { outputOf } from './machine.ts';
-import { lastLinesIn } from './output.ts';
+import { lastLinesIn, outputReader } from './output.ts';
 import { inContainer, type Sandbox } from './sandbox.ts';
 import { encode, poll, processesOf, readFileOf, type RunningContainer } from './processes.ts';
 
@@ -48,6 +59,7 @@ export function byPort<T>(all: Readonly<Record<string, T>>, port: string): T {
 abstract class AnyNode<Request extends NodeRequest = NodeRequest> {
   readonly name: string;
   readonly clock: ProcessClocks;
+  readonly readOutput: NonNullable<Node['readOutput']>;
   protected readonly request: Request;
   protected sandbox: Sandbox;
   protected readonly agent: Agent;
@@ -58,6 +70,7 @@ abstract class AnyNode<Request extends NodeRequest = NodeRequest> {
     this.request = request;
     this.sandbox = request.sandbox;
     this.agent = machine.agent;
+    this.readOutput = outputReader(request.folder);
     const log: ProgressLog = (line) => request.log({ node: name, ...line });
     this.clock = new ProcessClocks(machine.agent, this.pids, log, restarter !== undefined);
   }
@@ -166,7 +179,7 @@ export class ExistingNode extends AnyNode implements Node {
   readonly limits = agentLimits(this.agent, this.pids);
   readonly stop = this.sandbox.restarter?.stop?.bind(this.sandbox.restarter);
   readonly exitStatus = this.sandbox.restarter?.exitStatus?.bind(this.sandbox.restarter);
-  readonly hasRestarted = this.sandbox.restarter?.hasRestarted?.bind(this.sandbox.restarter);
+  readonly takeRestart = this.sandbox.restarter?.takeRestart?.bind(this.sandbox.restarter);
 
   override async state(): Promise<NodeState> {
     const state = await super.state();
@@ -202,6 +215,7 @@ export class SandboxedNode extends AnyNode<SandboxedNodeRequest> implements Node
     groupName(this.request.run, this.name, this.sandbox.container.pid),
     this.pids,
   );
+  coreDumps: CoreDumps | undefined;
   /** The recipe of the version that is currently installed. */
   #recipe = this.request.recipe;
   #assertionFolders = 0;
@@ -303,9 +317,13 @@ export class SandboxedNode extends AnyNode<SandboxedNodeRequest> implements Node
   async #use(given: Recipe, before: Recipe['files'] = {}): Promise<void> {
     this.#recipe = (await this.sandbox.prepare?.(given)) ?? given;
     const { command, env = {}, files = {} } = this.#recipe;
-    const variables = Object.entries({ ...env, ...(await this.#newAssertionFolder()) }).map(
-      ([name, value]) => `${name}=${value}`,
-    );
+    this.coreDumps = await allowCoreDumps(this.sandbox, this.member.data);
+    // A Rust program prints no stack with a panic unless it is asked to.
+    const variables = Object.entries({
+      RUST_BACKTRACE: '1',
+      ...env,
+      ...(await this.#newAssertionFolder()),
+    }).map(([name, value]) => `${name}=${value}`);
     const words = [this.member.data, ...(this.sandbox.inherited ?? []), ...variables, '', ...command];
     await this.#save(`${this.sandbox.folders.hold}/node`, words.map((word) => `${word}\0`).join(''));
     const changed = Object.entries(files).filter(([path, content]) => before[path] !== content);

@@ -1,11 +1,13 @@
 import { closeSync, existsSync, fstatSync, mkdirSync, openSync, statSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Node } from '../runtime.ts';
 import { freeMiddle, logLimit, readAt } from './log-limit.ts';
 import type { RemoteProcess } from './machine.ts';
 
 const streams = ['stdout', 'stderr'] as const;
 /** How many bytes to read from the end of a log in order to find its last lines. */
 const TAIL_BYTES = 64 * 1024;
+const MAX_READ_BYTES = 4 * 2 ** 20;
 
 /**
  * Returns a node's subdirectory of the run's directory. The node's output is appended to `stdout.log` and `stderr.log`
@@ -58,6 +60,24 @@ export function lastLinesIn(folder: string, count = 20): readonly string[] {
     .toSorted((a, b) => statSync(a).mtimeMs - statSync(b).mtimeMs)
     .map(tailOf);
   return [...earlier, ...later.slice(Math.min(earlier.length, count >> 1) - count)].slice(-count);
+}
+
+/**
+ * Returns a function that reads what has been added to a node's logs since its previous call. Of a longer addition, it
+ * reads only the last 4 MiB.
+ */
+export function outputReader(folder: string): NonNullable<Node['readOutput']> {
+  const offsets = { stdout: 0, stderr: 0 };
+  const read = (name: (typeof streams)[number]): string => {
+    const path = join(folder, `${name}.log`);
+    const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+    const from = Math.max(offsets[name], size - MAX_READ_BYTES);
+    if (size <= from) return '';
+    offsets[name] = size;
+    using resources = new DisposableStack();
+    return readAt(resources.adopt(openSync(path, 'r'), closeSync), from, size - from).toString();
+  };
+  return () => ({ stdout: read('stdout'), stderr: read('stderr') });
 }
 
 function tailOf(path: string): readonly string[] {

@@ -1,6 +1,8 @@
 import { readFileSync, statSync } from 'node:fs';
+import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Agent } from '../agent/agent.ts';
+import type { ExitStatus } from '../runtime.ts';
 
 /** Identifies a running container to the agent on its machine. */
 export interface RunningContainer {
@@ -113,4 +115,10 @@ export async function poll<T>(check: () => Promise<T>, ms = 10_000, intervalMs =
     if (result || performance.now() > end) return result;
     await sleep(intervalMs);
   }
+}
+
+/** Interprets the exit code of a container. Engines report termination by a signal as 128 plus the signal's number. */
+export function statusOfContainer(code: number | undefined): ExitStatus {
+  const [signal] = Object.entries(constants.signals).find(([, number]) => number + 128 === code) ?? [];
+  return { code: signal === undefined ? code : undefined, signal };
 }

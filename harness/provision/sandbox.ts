@@ -97,7 +97,7 @@ export interface Restarter {
    * processes from one that will stay down.
    */
   isComingBack?(): Promise<boolean>;
-  hasRestarted?(): Promise<boolean>;
+  takeRestart?(): Promise<ExitStatus | undefined>;
   /** Kills the node in a way that does not trigger its restart policy. */
   kill?(): Promise<void>;
   stop?(timeoutMs: number): Promise<'ended' | 'killed'>;

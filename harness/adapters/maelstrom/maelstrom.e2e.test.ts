@@ -49,8 +49,9 @@ test('a program that exits is reported, and is not started again to be blamed fo
   const words = '-w unique-ids --nodes 2 --clients 2 --time 3s --rate 100 --deadline 200ms --json'.split(' ');
   const { stdout } = await labrys('test', program, ...words, '--results', results.path);
   expect(JSON.parse(stdout)).toMatchObject({
-    verdict: 'undecided',
-    reason: expect.stringContaining('n0 crashed unexpectedly with exit code 1'),
+    verdict: 'violation',
+    sentence: expect.stringContaining('n0 crashed with exit code 1'),
+    symptoms: [{ name: expect.stringMatching(/^crash/) }],
   });
 });
 

@@ -9,7 +9,7 @@ import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { escapeControls } from 'knossos-js/results';
 import { EnvironmentError } from '../../errors.ts';
-import { lastLinesIn, nodeFolder, recordOutput } from '../../provision/output.ts';
+import { lastLinesIn, nodeFolder, outputReader, recordOutput } from '../../provision/output.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import type { ClusterSpec, Cluster, ExitStatus, Member, Node, NodeState } from '../../runtime.ts';
 import { onLines } from '../../support/sockets.ts';
@@ -72,6 +72,7 @@ function noAddress(): never {
 class ProcessNode implements Node {
   readonly name: string;
   readonly address = noAddress;
+  readonly readOutput: NonNullable<Node['readOutput']>;
   readonly #folder: string;
   readonly #launch: () => SpawnedProgram;
   readonly #onStderr: ((line: string) => void) | undefined;
@@ -87,6 +88,7 @@ class ProcessNode implements Node {
   constructor(name: string, folder: string, launch: () => SpawnedProgram, onStderr?: (line: string) => void) {
     this.name = name;
     this.#folder = folder;
+    this.readOutput = outputReader(folder);
     this.#launch = launch;
     this.#onStderr = onStderr;
   }

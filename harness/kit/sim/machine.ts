@@ -1,3 +1,5 @@
+import { inspect } from 'node:util';
+import type { ExitStatus } from '../../runtime.ts';
 import { Clocks } from '../../simulation/clocks.ts';
 import type { Random } from '../../random.ts';
 import { AT_MESSAGE, MAX_OTHER_MESSAGES, type Failpoint } from '../failpoints.ts';
@@ -6,6 +8,9 @@ import type { Messages, ProtocolNode, Status, Timer } from '../kit.ts';
 import type { SimContext } from './context.ts';
 import type { SimulatedJournalFile } from './journal-file.ts';
 import { nodeContext } from '../../simulation/uncaught-errors.ts';
+
+const KILLED: ExitStatus = { code: undefined, signal: 'SIGKILL' };
+const FAILED: ExitStatus = { code: 1, signal: undefined };
 
 /** A simulated machine with a disk and clocks. It runs a node while it is up. */
 export class SimulatedMachine {
@@ -16,6 +21,10 @@ export class SimulatedMachine {
   /** A counter that is incremented by each start and each crash. Callbacks from an earlier incarnation are dropped. */
   incarnation = 0;
   up = false;
+  /** How the node's process ended, while it is down. */
+  exitStatus: ExitStatus | undefined;
+  /** What a real process would have printed about the error that ended it, until the driver has read it. */
+  stderr = '';
   /**
    * The event that the node most recently began to handle. It is either the name of a message, or one of `request`,
    * `timer`, `sync`, `failed call` and `start`.
@@ -77,6 +86,7 @@ export class SimulatedMachine {
   start(): void {
     if (this.up) return;
     const records = this.file ? this.file.open() : this.disk.unsynced;
+    this.exitStatus = records === undefined ? FAILED : undefined;
     if (records === undefined) return;
     Object.assign(this.disk, { unsynced: [], durable: 0 });
     this.contents = replay(records, this.file ? undefined : this.contents);
@@ -95,7 +105,7 @@ export class SimulatedMachine {
       () => {
         if (this.incarnation === incarnation) this.#startFinished();
       },
-      () => this.kill(),
+      (error) => this.#endWith(error),
     );
   }
 
@@ -115,8 +125,9 @@ export class SimulatedMachine {
    * survive, and none ever do if the disk is stalled. If some survive, the prefix usually ends between two different
    * kinds of record, such as a snapshot and the truncation of a log.
    */
-  kill(): void {
+  kill(status = KILLED): void {
     if (!this.up) return;
+    this.exitStatus = status;
     const { unsynced } = this.disk;
     const isStalled = this.context.delays.stalledMs(this.id) > 0;
     const mayKeep = this.random.below(3) === 0 || isStalled ? 0 : unsynced.length;
@@ -150,7 +161,7 @@ export class SimulatedMachine {
     const hasFailed = this.file && !this.file.append(synced, { sync: true });
     if (hasFailed) {
       disk.unsynced.length = 0;
-      this.kill();
+      this.kill(FAILED);
     }
     return !hasFailed;
   }
@@ -249,7 +260,12 @@ export class SimulatedMachine {
 
   #crash(error: unknown, incarnation: number): void {
     this.context.nodeThrew(this.id, error, true);
-    if (this.incarnation === incarnation) this.kill();
+    if (this.incarnation === incarnation) this.#endWith(error);
+  }
+
+  #endWith(error: unknown): void {
+    if (this.up) this.stderr += `${inspect(error).replaceAll(`${process.cwd()}/`, '')}\n`;
+    this.kill(FAILED);
   }
 
   /** Registers `callback` to be called if the node crashes. Returns a function that unregisters it. */

@@ -94,7 +94,7 @@ test('with failing disks, a node keeps its journal in a file, stops when the dis
   );
 });
 
-test('a node crashes if a timer throws or a promise is rejected, and its report has the error', async () => {
+test('a node crashes if a timer throws or a promise is rejected, and prints the error', async () => {
   const careless: typeof make = ({ clock }) => ({
     start: () => {},
     peer: {},
@@ -123,12 +123,8 @@ test('a node crashes if a timer throws or a promise is rejected, and its report 
         'dead',
         'running',
       ]);
-      expect(await ask(n1, 'reports', '')).toMatchObject({
-        events: [{ error: expect.stringContaining('RangeError: in a timer') as string }],
-      });
-      expect(await ask(n2, 'reports', '')).toMatchObject({
-        events: [{ error: expect.stringContaining('TypeError: in a promise') as string }],
-      });
+      expect(n1.readOutput?.().stderr).toContain('RangeError: in a timer');
+      expect(n2.readOutput?.().stderr).toContain('TypeError: in a promise');
     },
     { protocol: careless },
   );

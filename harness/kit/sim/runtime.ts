@@ -113,7 +113,13 @@ function nodeOf(machine: SimulatedMachine, world: World, spec: ClusterSpec): Nod
     state: async () => (machine.up ? (machine.paused ? 'paused' : 'running') : 'dead'),
     clock: machine.clocks.asNodeClock(id, spec.log, () => machine.up),
     ...(machine.file && { disk: machine.file.disk }),
+    exitStatus: async () => machine.exitStatus,
     lastLines,
+    readOutput() {
+      const { stderr } = machine;
+      machine.stderr = '';
+      return { stdout: '', stderr };
+    },
     mute: (peers) => peers.forEach((peer) => machine.up && machine.muted.add(peer)),
     ask: (process, f, key, value, call) => world.ask(id, f, key, value, call, process),
   };

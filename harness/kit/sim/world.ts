@@ -203,9 +203,9 @@ export class World extends SimulatedNetwork implements SimContext, SimCluster {
 
   nodeThrew(id: string, error: unknown, uncaught = false): void {
     if (!uncaught && (error instanceof NotApplied || error instanceof Unreachable)) return;
-    // Report the error to the harness only if it is uncaught or is a programming error. Any other error just means that
-    // the outcome of the request is unknown.
-    if (uncaught || isMistake(error)) this.reportsOf(id).error(error);
+    // Report the error to the harness only if it is a programming error. Any other error just means that the outcome of
+    // the request is unknown, and an uncaught one is reported as a crash.
+    if (!uncaught && isMistake(error)) this.reportsOf(id).error(error);
     const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
     this.logLine(id, { node: id, error: text });
   }

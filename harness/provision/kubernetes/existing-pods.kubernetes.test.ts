@@ -70,7 +70,11 @@ describe.skipIf(cluster === undefined)(`existing pods${unless}`, () => {
       await run.network.setCuts(both.slice(0, 1));
       expect(await run.network.probe(both)).toEqual([false, true]);
       await n2.kill();
+      expect(await n2.exitStatus?.()).toMatchObject({ signal: 'SIGKILL' });
       await n2.start();
+      expect(await n2.takeRestart?.()).toBeUndefined();
+      await n1.kill();
+      await expect.poll(() => n1.takeRestart?.()).toMatchObject({ signal: 'SIGKILL' });
       expect(await n2.state()).toBe('running');
       expect(n2.restartedBy).toBe('Kubernetes');
       expect(await run.network.probe(both)).toEqual([false, true]);

@@ -1,8 +1,9 @@
 import type { V1Pod } from '@kubernetes/client-node';
 import type { KubernetesConfig } from '../../config.ts';
 import { EnvironmentError, UsageError } from '../../errors.ts';
+import type { ExitStatus } from '../../runtime.ts';
 import type { Sandbox } from '../sandbox.ts';
-import { findContainer, poll, processesOf, type RunningContainer } from '../processes.ts';
+import { findContainer, poll, processesOf, statusOfContainer, type RunningContainer } from '../processes.ts';
 import { kubernetesError, openCluster, type KubernetesCluster } from './cluster/cluster.ts';
 import { followOutput, startProcess } from './cluster/process.ts';
 
@@ -12,6 +13,8 @@ import { followOutput, startProcess } from './cluster/process.ts';
  */
 const RESTART_TIMEOUT_MS = 330_000;
 const POLL_MS = 100;
+/** How long the kubelet may take to report the exit code of a container. */
+const STATUS_TIMEOUT_MS = 8000;
 
 /** A pod that Labrys did not create, and the name of the container in which the node runs. */
 export interface ExistingPod {
@@ -106,6 +109,8 @@ export async function existingSandbox(
   const name = { namespace, pod, container };
   const { agent } = entered.machine;
   let known: RunningContainer | undefined = entered.container;
+  /** The IDs of the container that the driver has last seen running, and of the one whose exit it has last seen. */
+  let [current, seenDead] = [entered.container.id, ''];
   let followed: RunningContainer | undefined;
   const follow = async (): Promise<void> => {
     if (followed === known) return;
@@ -128,10 +133,27 @@ export async function existingSandbox(
         hint: `See kubectl describe pod ${pod} -n ${namespace}`,
       });
     await follow();
+    current = known?.id ?? current;
+  };
+  const statusOf = async (id: string): Promise<ExitStatus> => {
+    const read = async () =>
+      (await cluster.core.readNamespacedPod({ name: pod, namespace })).status?.containerStatuses
+        ?.flatMap(({ state, lastState }) => [state?.terminated, lastState?.terminated])
+        .find((one) => one?.containerID?.endsWith(id));
+    return statusOfContainer((await poll(read, STATUS_TIMEOUT_MS, POLL_MS))?.exitCode);
+  };
+  const exitStatus = async (): Promise<ExitStatus | undefined> =>
+    (await find()) ? undefined : await statusOf((seenDead = current));
+  const takeRestart = async (): Promise<ExitStatus | undefined> => {
+    const former = current;
+    current = (await find())?.id ?? current;
+    if (current === former) return undefined;
+    await follow();
+    return former === seenDead ? undefined : await statusOf(former);
   };
   return {
     ...entered,
     start: (command) => startProcess(cluster, name, command),
-    restarter: { name: 'Kubernetes', find, restarted },
+    restarter: { name: 'Kubernetes', find, restarted, exitStatus, takeRestart },
   };
 }

@@ -56,6 +56,8 @@ export class ProgramMachine implements ProcessContext {
   #pid: number | undefined;
   #keepsPid = false;
   #outputLength = 0;
+  /** The number of entries at the end of {@link output} that {@link Node.readOutput} has not returned yet. */
+  #unread = 0;
 
   constructor(world: MachineContext, name: string, program: SimulatedProgram) {
     this.world = world;
@@ -124,6 +126,7 @@ export class ProgramMachine implements ProcessContext {
   print(stream: Printed['stream'], text: string): void {
     this.world.trace(`${this.name} prints`, text);
     this.output.push({ at: this.world.now, stream, text });
+    this.#unread++;
     this.#outputLength += text.length;
     if (this.#outputLength <= MAX_OUTPUT) return;
     for (const dropped of this.output.splice(0, this.output.length >> 1))
@@ -164,10 +167,19 @@ export class ProgramMachine implements ProcessContext {
       state: async () => (this.isUp ? (this.process?.isPaused ? 'paused' : 'running') : 'dead'),
       exitStatus: async () => this.process?.exitStatus,
       lastLines: (count) => this.lastLines(count),
+      readOutput: () => this.#readOutput(),
       write: async (files) => this.disk.writeFiles(files),
       disk: this.disk,
       clock: { ...clock, set: (...args) => clock.set(...args).then(() => this.process?.clockChanged()) },
     };
+  }
+
+  #readOutput(): Record<Printed['stream'], string> {
+    const text = { stdout: '', stderr: '' };
+    if (this.#unread === 0) return text;
+    for (const printed of this.output.slice(-this.#unread)) text[printed.stream] += printed.text;
+    this.#unread = 0;
+    return { stdout: this.world.withoutFolders(text.stdout), stderr: this.world.withoutFolders(text.stderr) };
   }
 
   async #stop(timeoutMs: number): Promise<'ended' | 'killed'> {

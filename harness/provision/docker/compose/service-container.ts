@@ -1,6 +1,6 @@
 import type Docker from 'dockerode';
-import { constants } from 'node:os';
 import { type Duplex, PassThrough } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import type { Agent } from '../../../agent/agent.ts';
 import { NodeError } from '../../../errors.ts';
 import type { ExitStatus, Service, StartedProgram } from '../../../runtime.ts';
@@ -8,7 +8,13 @@ import { readTar } from '../../archive/tar.ts';
 import type { RemoteProcess } from '../../machine.ts';
 import { lastLinesIn, recordOutput } from '../../output.ts';
 import type { Restarter } from '../../sandbox.ts';
-import { findContainer, poll, processesOf, type RunningContainer } from '../../processes.ts';
+import {
+  findContainer,
+  poll,
+  processesOf,
+  statusOfContainer,
+  type RunningContainer,
+} from '../../processes.ts';
 import { dockerError, statusOf } from '../engine/error.ts';
 import { processOver, startProcess } from '../engine/process.ts';
 import { settledWithin } from '../engine/request-timeout.ts';
@@ -91,10 +97,29 @@ export class ServiceContainer implements Restarter {
     return State.Running && !['no', '', undefined].includes(HostConfig.RestartPolicy?.Name);
   }
 
-  async hasRestarted(): Promise<boolean> {
+  async takeRestart(): Promise<ExitStatus | undefined> {
+    const { RestartCount, State } = await this.inspect();
     const before = this.#restarts;
-    this.#restarts = (await this.inspect()).RestartCount;
-    return this.#restarts > before;
+    this.#restarts = RestartCount;
+    if (RestartCount <= before) return undefined;
+    return statusOfContainer(
+      State.Restarting ? State.ExitCode : await this.#formerExitCode(State).catch(() => undefined),
+    );
+  }
+
+  /** The engine resets the exit code when it restarts a container, so that only its latest events have the code. */
+  async #formerExitCode({
+    FinishedAt,
+    StartedAt,
+  }: Docker.ContainerInspectInfo['State']): Promise<number | undefined> {
+    const [since, until] = [Date.parse(FinishedAt) / 1000 - 1, Date.parse(StartedAt) / 1000];
+    const filters = { container: [this.#container.id], event: ['die'] };
+    const events = await text(await this.#docker.getEvents({ since, until, filters }));
+    const event = JSON.parse(events.trim().split('\n').at(-1) ?? '') as {
+      Actor: { Attributes: { exitCode?: string } };
+    };
+    const { exitCode } = event.Actor.Attributes;
+    return exitCode === undefined ? undefined : Number(exitCode);
   }
 
   /** Kills the container through the engine. The container then stays down until {@link restarted} is called. */
@@ -150,15 +175,10 @@ export class ServiceContainer implements Restarter {
     return (await this.exitStatus())?.signal === 'SIGKILL' ? 'killed' : 'ended';
   }
 
-  /**
-   * Returns how the container exited, or `undefined` if it is still running. The engine reports termination by a signal
-   * as the exit code 128 plus the signal number.
-   */
+  /** Returns how the container exited, or `undefined` if it is still running. */
   async exitStatus(): Promise<ExitStatus | undefined> {
     const code = await this.#ending();
-    if (code === undefined) return undefined;
-    const [signal] = Object.entries(constants.signals).find(([, number]) => number === code - 128) ?? [];
-    return { code: signal === undefined ? code : undefined, signal };
+    return code === undefined ? undefined : statusOfContainer(code);
   }
 
   readonly start = (command: readonly string[]): Promise<RemoteProcess> =>
