@@ -11,9 +11,11 @@ test.each([
   ['kv/set', 'kv wait=1/set/set-full/lost', false],
   ['kv/set/set-full/lost', 'kv/set/set-full/lost twice', false],
   ['kv/set/set-full/lost', 'kv/set/set-full', false],
-  ['kv/set', 'kv/set/no verdict/unexpected crashes', false],
-  ['kv/*/*', 'kv/set/no verdict/unexpected crashes', false],
-  ['kv/*/no verdict', 'kv/set/no verdict/unexpected crashes', true],
+  ['kv/set', 'kv/set/no verdict/could not run', false],
+  ['kv/*/*', 'kv/set/no verdict/could not run', false],
+  ['kv/*/no verdict', 'kv/set/no verdict/could not run', true],
+  ['kv', 'kv/*/crash/SIGSEGV', false],
+  ['kv/*/crash', 'kv/*/crash/SIGSEGV', true],
 ])('%s matches %s: %s', (signature, found, expected) => {
   expect(covers({ signature }, found)).toBe(expected);
 });

@@ -10,7 +10,7 @@ export interface KnownProblem {
    * The signature that Labrys prints for the problem, such as `mykv/set/set-full/lost`, or a list of signatures. In a
    * system's own list, omit the first part, which names the system. A `*` stands for any one part, and a signature that
    * is truncated at a `/` matches all that begin with it. A test without a verdict is matched only by a signature that
-   * includes the part `no verdict`.
+   * includes the part `no verdict`, and a crash only by one that includes the part `crash`.
    */
   readonly signature: string | readonly string[];
   /** A sentence that says what the problem is. */
@@ -54,6 +54,9 @@ export type KnownEntry = Omit<KnownProblem, 'signature'> & { readonly signature:
 /** The part of a signature that distinguishes a test without a verdict from a violation. */
 export const NO_VERDICT = 'no verdict';
 
+/** The check that reports crashes. Their signatures have a `*` in place of the workload. */
+export const CRASH = 'crash';
+
 /** Returns one entry for each signature of each problem. */
 export const entriesOf = (problems: readonly KnownProblem[] = []): readonly KnownEntry[] =>
   problems.flatMap((problem) => [problem.signature].flat().map((signature) => ({ ...problem, signature })));
@@ -68,7 +71,8 @@ export function covers({ signature }: Pick<KnownEntry, 'signature'>, found: stri
   return (
     wanted.length <= parts.length &&
     startAlike(wanted, parts) &&
-    wanted.includes(NO_VERDICT) === parts.includes(NO_VERDICT)
+    // An entry that is as broad as a workload must not hide a crash, or a test without a verdict.
+    [NO_VERDICT, CRASH].every((part) => wanted.includes(part) === parts.includes(part))
   );
 }
 

@@ -11,7 +11,7 @@ import type { System } from '../system.ts';
 import type { Time } from '../time.ts';
 import { drive } from './drive.ts';
 import * as faults from './testing/faults.ts';
-import { anyRegisters, registers, registerCluster } from './testing/register-cluster.ts';
+import { exit, anyRegisters, registers, registerCluster } from './testing/register-cluster.ts';
 import { virtualTime } from './testing/virtual-time.ts';
 import type { DriveRequest, Progress } from './request.ts';
 import { traitsOf } from '../traits.ts';
@@ -509,12 +509,12 @@ test('the journal records a fault before it is injected, and its heal afterwards
   expect(entries).toEqual(['begun 0 kill', `applied 0 ${did[0]?.slice(-2)}`, 'healed 0']);
 });
 
-test('an unexpected crash is recorded, and the node is started again at the end', async () => {
+test('an unexpected crash is recorded, and the node is soon started again', async () => {
   let world: DriveRequest['cluster'] | undefined;
   const time = virtualTime();
   const made = registerCluster(time, basePlan.nodes, 1);
   world = made.cluster;
-  time.after(4000, () => void world.nodes[1]?.kill());
+  time.after(4000, () => void exit(world.nodes[1]));
   const recorder = memoryRecorder(time);
   const summary = await time.run(() =>
     drive({
@@ -535,7 +535,7 @@ test('an unexpected crash is recorded, and the node is started again at the end'
   expect(readJsonl(recorder.text()).marks.filter(({ name }) => name === 'crash')).toMatchObject([
     { nodes: ['n2'] },
   ]);
-  expect(made.did.at(-1)).toMatch(/running n2/);
+  expect(made.did.join()).toMatch(/ dead n2,\d{4} running n2/);
   expect(summary.failure).toBeUndefined();
 });
 
@@ -544,7 +544,7 @@ test('a node that crashes while the recovery is checked is started again for the
     const time = virtualTime();
     const { system, cluster } = registerCluster(time, basePlan.nodes, 1);
     const n2 = cluster.nodes[1] as Node;
-    time.after(crashAtMs, () => void n2.kill());
+    time.after(crashAtMs, () => void exit(n2));
     const recorder = memoryRecorder(time);
     const { crashes } = await time.run(() =>
       drive({
@@ -573,7 +573,7 @@ test('a crash just before the end of the run is recorded, with the exit status',
   const { system, cluster } = registerCluster(time, basePlan.nodes, 1);
   const [n1, n2, n3] = cluster.nodes as [Node, Node, Node];
   const exiting = { ...n3, exitStatus: async () => ({ code: 2, signal: undefined }) };
-  time.after(1900, () => void n3.kill());
+  time.after(1900, () => void exit(n3));
   const recorder = memoryRecorder(time);
   const { crashes } = await time.run(() =>
     drive({
@@ -592,7 +592,7 @@ test('a crash just before the end of the run is recorded, with the exit status',
   );
   expect(crashes).toMatchObject([{ node: 'n3', exitStatus: { code: 2 } }]);
   expect(readJsonl(recorder.text()).marks.filter(({ name }) => name === 'crash')).toMatchObject([
-    { what: 'n3 crashed unexpectedly with exit code 2', details: { code: 2 } },
+    { what: 'n3 crashed with exit code 2', details: { code: 2 } },
   ]);
 });
 
@@ -810,14 +810,14 @@ test('a program that exits soon after a fault which may be the reason is restart
       what: 'n1',
       nodes: ['n1'],
       evidence: { outcome: 'confirmed', how: 'probed' },
-      heal: async () => void time.after(2000, () => void node?.kill()),
+      heal: async () => void time.after(2000, () => void exit(node)),
     }),
   });
   const plan = { faults: [scheduled(0, 'wear-out', 1000, 500)] };
   const { summary, annotations, did } = await driven(plan, { faults: [wearOut(true)] });
   expect(summary.crashes).toEqual([]);
-  expect(annotations.map(({ what }) => what)).toContain('n1 exited after wear-out and is being restarted');
-  expect(did.join()).toMatch(/^35\d\d dead n1,3\d\d\d running n1/);
+  expect(annotations.map(({ what }) => what)).toContain('n1 has exited and is being restarted');
+  expect(did.join()).toMatch(/^35\d\d dead n1,4\d\d\d running n1/);
   expect((await driven(plan, { faults: [wearOut(false)] })).summary.crashes).toHaveLength(1);
 });
 
@@ -835,7 +835,7 @@ test.each([
       what: 'n1',
       nodes: ['n1'],
       evidence,
-      heal: async () => void time.after(2000, () => void node?.kill()),
+      heal: async () => void time.after(2000, () => void exit(node)),
     }),
   };
   const next: Fault = {
@@ -902,7 +902,7 @@ test('a program that takes long to exit after a fault has not crashed, unless it
         evidence: { outcome: 'confirmed', how: 'probed' },
         async heal() {
           isExiting = true;
-          time.after(exitsAfterMs, () => void node?.kill().then(() => (isExiting = false)));
+          time.after(exitsAfterMs, () => void exit(node).then(() => (isExiting = false)));
         },
       }),
     };

@@ -98,7 +98,7 @@ async function prepareCluster({
   }
   // Services may exit and restart until their dependencies are up. Clear those restarts, so that they are not reported
   // as crashes.
-  for (const node of cluster.nodes) if (node.hasRestarted) await node.hasRestarted();
+  for (const node of cluster.nodes) if (node.takeRestart) await node.takeRestart();
   log({ message: 'all nodes are ready' });
 }
 

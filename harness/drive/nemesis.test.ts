@@ -2,6 +2,7 @@
  * Tests of what the nemesis reports about its faults to the rest of a run. `drive.test.ts` covers the schedule, the
  * quorum and healing.
  */
+import { exit } from './testing/register-cluster.ts';
 import { expect, test } from 'vitest';
 import type { Fault, FaultContext, Injection } from '../fault.ts';
 import { annotationsNamed, type Annotation } from '../record/annotations.ts';
@@ -185,7 +186,7 @@ test.each([
   async ({ needs, target, fails, crashes }) => {
     const fault = own(
       async ({ nodes: [, n2], time, restart }) => {
-        time.after(100, () => void n2?.kill());
+        time.after(100, () => void exit(n2));
         if (fails) throw new Error('no tool');
         return { nodes: [target], heal: async () => n2 && restart(n2) };
       },

@@ -24,6 +24,8 @@ import type { System } from '../system.ts';
 import type { Time } from '../time.ts';
 import { nameOf } from '../quorum.ts';
 import { ActiveFaults } from './active-faults.ts';
+import type { Excuse } from './excuses.ts';
+import type { FaultKnowledge } from './exits.ts';
 import { FaultCoverage } from './fault-coverage.ts';
 import type { Trigger, Triggers } from './triggers.ts';
 import { endingOf } from './node-ending.ts';
@@ -151,9 +153,25 @@ interface InjectedFault {
   readonly annotation: number | undefined;
   /** Removes this fault from {@link ActiveFaults}. */
   readonly release: () => void;
+  readonly effect: Effect | undefined;
   healing: Promise<void> | undefined;
   /** The reason that the last attempt to heal this fault failed. */
   failure?: string;
+}
+
+/** A period in which a fault may have ended the processes of some nodes. Its times are in nanoseconds. */
+interface Effect extends Excuse {
+  readonly nodes: readonly string[];
+  readonly from: number;
+  /** The end of the period. It is undefined while the fault is active. */
+  until?: number;
+  /** True if the fault has damaged files, which a node may notice at any later time. */
+  readonly isLasting?: boolean;
+  /**
+   * The nodes that have not been ready since the fault was healed. The period is not over for them, because they may
+   * already be terminating.
+   */
+  mayBeExiting?: Set<string>;
 }
 
 /** A fault from the plan's schedule that is now due to be injected. */
@@ -177,7 +195,7 @@ interface DueFault extends ScheduledFault {
  * Injections run one at a time, so that each can take into account which nodes are already impaired. Heals run
  * concurrently, because a heal may wait for a node to become ready, which may in turn depend on another heal.
  */
-export class Nemesis {
+export class Nemesis implements FaultKnowledge {
   readonly #request: NemesisRequest;
   readonly #cut: FaultContext['cut'];
   readonly #shape: FaultContext['shape'];
@@ -192,16 +210,10 @@ export class Nemesis {
   readonly healedAt: number[] = [];
   /** The highest fault number so far. Faults that are not in the plan are numbered after the planned ones. */
   #lastNumber: number;
-  /**
-   * A fault can cause a node's process to exit even shortly after the fault was healed. This maps each affected node to
-   * the time, in nanoseconds, until which an exit is expected.
-   */
-  readonly #mayExitUntil = new Map<string, number>();
-  /**
-   * The nodes that have not been ready since such a fault was healed. Their exit is expected for as long as that lasts,
-   * because they may already be terminating. MongoDB has taken 29 s to print its stack trace after a disk error.
-   */
-  readonly #mayBeExiting = new Set<string>();
+  readonly #effects: Effect[] = [];
+  /** The effects of the steps of the scenario that is being injected. */
+  readonly #ofSteps: Effect[] = [];
+  readonly #restarting = new Set<string>();
   #lastInjection: Promise<unknown> = Promise.resolve();
   #injecting = 0;
   /**
@@ -212,8 +224,6 @@ export class Nemesis {
   #stalledAtWrites = 0;
   /** A signal that is aborted when the fault schedule has ended. */
   #signal = AbortSignal.abort();
-  /** True if a fault that kills nodes failed during its injection, in which case it may have killed any node. */
-  #killFailed = false;
   /** Resolves when all of the plan's faults have ended. */
   #executions: Promise<unknown> = Promise.resolve();
 
@@ -297,37 +307,52 @@ export class Nemesis {
     }
   }
 
-  /** Returns whether a fault has killed this node, or may have killed it because an injection is in progress. */
-  mayHaveKilled(node: string): boolean {
-    return this.#injecting > 0 || this.#killFailed || this.isTarget(node);
+  get isInjecting(): boolean {
+    return this.#injecting > 0;
   }
 
-  /** Returns whether this node is known to be affected by a fault that can terminate its process. */
-  isTarget(node: string): boolean {
-    return this.#activeFaults.nodesAffectedBy(['kill']).has(node) || this.#mayExitLate(node);
-  }
-
-  /** Returns whether a single fault has taken only this node down, and no other fault has been active since. */
-  hasOnlyTakenDown(node: string): boolean {
-    const [first, ...others] = this.#stack;
-    return (
-      first !== undefined &&
-      others.length + this.#injecting === 0 &&
-      takesDown(first.fault) &&
-      first.injection.nodes.every((name) => name === node) &&
-      this.#returning.notReady.every((name) => name === node) &&
-      this.healedAt.every((at) => at <= first.injectedAt)
+  excusesFor(node: string, time: number): readonly Excuse[] {
+    return this.#effects.filter(
+      ({ nodes, from, until = Infinity, mayBeExiting }) =>
+        nodes.includes(node) && from <= time && (time <= until || mayBeExiting?.has(node)),
     );
   }
 
-  /** Returns whether a fault that has already been healed may still cause this node's process to exit. */
-  #mayExitLate(node: string): boolean {
-    return this.#mayBeExiting.has(node) || this.#request.time.now() < (this.#mayExitUntil.get(node) ?? 0);
+  hasLeftAlone(node: string, since: number): boolean {
+    return (
+      this.#injecting === 0 &&
+      this.#stack.every(
+        ({ fault, injection, healing }) =>
+          injection.nodes.includes(node) && takesDown(fault) && healing !== undefined,
+      ) &&
+      this.healedAt.every((at) => at <= since)
+    );
+  }
+
+  /**
+   * Restarts a node that has exited on its own, unless an active fault is keeping it dead or paused.
+   * Nothing is restarted once `signal` is aborted.
+   */
+  restartSoon(node: Node, signal: AbortSignal): void {
+    const { time, restartMs } = this.#request;
+    if (this.#restarting.has(node.name)) return;
+    this.#restarting.add(node.name);
+    // Queue the restart behind any pending injections. The two must not overlap, because an injection may kill the node.
+    this.#lastInjection = this.#lastInjection.then(async () => {
+      const isAffected = this.#activeFaults.nodesAffectedBy(['kill', 'pause']).has(node.name);
+      if (!isAffected && (await node.state().catch(() => undefined)) === 'dead' && !signal.aborted) {
+        this.#annotate('step', `${node.name} has exited and is being restarted`, { nodes: [node.name] });
+        await withTimeout(time, restartMs(), undefined, () => node.start()).catch(() => {});
+        this.noteReady(node.name);
+        this.#returning.afterRestart(node, signal);
+      }
+      this.#restarting.delete(node.name);
+    });
   }
 
   /** Notes that a node has passed a readiness check, which shows that it is not in the middle of terminating. */
   noteReady(node: string): void {
-    this.#mayBeExiting.delete(node);
+    for (const { mayBeExiting } of this.#effects) mayBeExiting?.delete(node);
   }
 
   /** Starts the fault schedule, which runs until the signal is aborted. */
@@ -454,8 +479,11 @@ export class Nemesis {
     // If the phase has ended, leave this fault to `healAll`, which heals the faults in the right order.
     if (signal.aborted) return;
     await this.#heal(fault);
-    const restarts = this.#restartLateExits(fault, signal);
-    if (this.#waitsForLateExits()) await restarts;
+    if (!fault.fault.mayEndPrograms || !this.#waitsForLateExits()) return;
+    const { time } = this.#request;
+    const { until = 0, mayBeExiting } = fault.effect ?? {};
+    while (!signal.aborted && (time.now() < until || mayBeExiting?.size))
+      await time.sleep(lateExitPollMs, signal).catch(() => {});
   }
 
   /**
@@ -507,38 +535,6 @@ export class Nemesis {
     return { ...due, trigger, ...(due.variant === 'one' && !isDown && { targets }) };
   }
 
-  /**
-   * Restarts nodes whose programs exit shortly after a fault was healed (see {@link Fault.mayEndPrograms}). This stops
-   * when the phase ends, because all nodes that are down are restarted then anyway.
-   */
-  async #restartLateExits({ scheduled, injection }: InjectedFault, signal: AbortSignal): Promise<void> {
-    const { cluster, time } = this.#request;
-    const nodes = cluster.nodes.filter(({ name }) => injection.nodes.includes(name));
-    while (!signal.aborted && nodes.some(({ name }) => this.#mayExitLate(name))) {
-      await time.sleep(lateExitPollMs, signal).catch(() => {});
-      // Queue the restart behind any pending fault injections. The two must not overlap, because an injection may kill
-      // the node.
-      this.#lastInjection = this.#lastInjection.then(async () => {
-        for (const node of nodes) {
-          const isAffected = this.#activeFaults.nodesAffectedBy(['kill']).has(node.name);
-          if (isAffected || (await node.state().catch(() => undefined)) !== 'dead') continue;
-          if (signal.aborted) {
-            // A long injection may have delayed this check, so the exit must still be expected after the phase.
-            this.#mayExitUntil.set(node.name, time.now() + lateExitMs * 1e6);
-            continue;
-          }
-          this.#annotate('step', `${node.name} exited after ${scheduled.fault} and is being restarted`, {
-            nodes: [node.name],
-            details: { fault: scheduled.fault, number: scheduled.number },
-          });
-          await withTimeout(time, this.#request.restartMs(), undefined, () => node.start()).catch(() => {});
-          this.#mayBeExiting.delete(node.name);
-        }
-      });
-      await this.#lastInjection;
-    }
-  }
-
   async #injectOrRetry(scheduled: DueFault, signal: AbortSignal): Promise<InjectedFault | undefined> {
     const { time } = this.#request;
     const waitMs = roleIn(scheduled.variant) === undefined ? 0 : electionWaitMs;
@@ -560,7 +556,7 @@ export class Nemesis {
     signal: AbortSignal,
     mayRetry: boolean,
   ): Promise<InjectedFault | 'retry' | undefined> {
-    const { faults, time, journal } = this.#request;
+    const { faults, cluster, time, journal } = this.#request;
     const { number, variant } = scheduled;
     if (signal.aborted) {
       this.#counts.missed++;
@@ -583,6 +579,7 @@ export class Nemesis {
       });
       if (mayRetry && injection.evidence.outcome === 'skipped') {
         await injection.heal();
+        this.#endEffect(this.#addEffect(fault, injection.nodes, since));
         journal.healed(number);
         if (wasApplied(injection))
           this.#annotateSkipped(scheduled, injection, injection.evidence.reason, fault, since);
@@ -590,14 +587,43 @@ export class Nemesis {
       }
       return await this.#recordInjection(scheduled, this.#checkMajority(scheduled, injection), fault, since);
     } catch (error) {
-      this.#killFailed ||= faults.some(
-        ({ name, needs }) => name === scheduled.fault && needs.includes('kill'),
-      );
+      // Nothing is known about the fault's effects, so it may kill any node at any time.
+      const fault = faults.find(({ name }) => name === scheduled.fault);
+      if (fault)
+        this.#addEffect(
+          { ...fault, mayEndPrograms: undefined },
+          cluster.nodes.map(({ name }) => name),
+          since,
+        );
       this.#recordFailure(scheduled, error, since);
       return undefined;
     } finally {
+      for (const effect of this.#ofSteps.splice(0)) this.#endEffect(effect);
       this.#injecting--;
     }
+  }
+
+  /** Notes that a fault may end the processes of these nodes, unless it never does that. */
+  #addEffect(
+    fault: Pick<Fault, 'name' | 'needs' | 'outsideFaultModel'> & {
+      readonly mayEndPrograms?: true | undefined;
+    },
+    nodes: readonly string[],
+    from: number,
+  ): Effect | undefined {
+    const { name, needs, mayEndPrograms = false, outsideFaultModel = false } = fault;
+    if (!mayEndPrograms && !needs.includes('kill')) return undefined;
+    const isLasting = outsideFaultModel && needs.includes('disk');
+    const effect = { fault: name, nodes, from, isLasting, deniesResource: mayEndPrograms || isLasting };
+    this.#effects.push(effect);
+    return effect;
+  }
+
+  #endEffect(effect: Effect | undefined): void {
+    if (effect === undefined || effect.isLasting) return;
+    effect.until = this.#request.time.now() + (effect.deniesResource ? lateExitMs * 1e6 : 0);
+    if (effect.deniesResource && !this.#request.readiness.traits.isReadyWhileRunning)
+      effect.mayBeExiting = new Set(effect.nodes);
   }
 
   #recordFailure({ number, fault, variant }: ScheduledFault, error: unknown, since: number): void {
@@ -621,9 +647,11 @@ export class Nemesis {
     const evidence = withTrigger(injection.evidence, scheduled.trigger);
     log({ number, fault: scheduled.fault, variant, what, nodes, evidence });
     if (finished) this.#checkNodesAfter(injection);
+    const effect = this.#addEffect(fault, nodes, since);
     if (evidence.outcome === 'skipped') {
       this.#counts.skipped++;
       await injection.heal();
+      this.#endEffect(effect);
       journal.healed(number);
       this.#annotateSkipped(scheduled, injection, evidence.reason, fault, since);
       return undefined;
@@ -640,6 +668,7 @@ export class Nemesis {
         details: { ...detailsOf(scheduled, injection, fault, since), evidence, effect: what },
       }),
       release: this.#activeFaults.add(injection, fault),
+      effect,
       healing: undefined,
     };
     this.#stack.push(active);
@@ -684,10 +713,7 @@ export class Nemesis {
         active.release();
         if (!injection.finished) this.#checkNodesAfter(injection);
         this.healedAt.push(time.now());
-        for (const node of active.fault.mayEndPrograms ? injection.nodes : []) {
-          this.#mayExitUntil.set(node, time.now() + lateExitMs * 1e6);
-          if (!this.#request.readiness.traits.isReadyWhileRunning) this.#mayBeExiting.add(node);
-        }
+        this.#endEffect(active.effect);
         log({ number: scheduled.number, fault: scheduled.fault, message: 'healed', evidence });
         this.#annotate('heal', `${scheduled.fault} ${injection.what}`, {
           ends: annotation,
@@ -752,15 +778,19 @@ export class Nemesis {
       quorum,
       unavailable: this.#activeFaults.unavailable,
       // Partitions do not count as impairments here, because an isolated node can still be killed.
-      impaired: this.#activeFaults.nodesAffectedBy(['kill', 'pause']).union(new Set(spared)),
+      impaired: this.#activeFaults
+        .nodesAffectedBy(['kill', 'pause'])
+        .union(new Set([...spared, ...this.#restarting])),
       leaders: (among) => monitor.leaders(signal, among),
       inRole: (role, among) => monitor.inRole(role, signal, among),
       clients: this.#request.clients(),
-      note: (what, nodes, step) =>
-        void this.#annotate('step', what, {
-          nodes,
-          details: { fault: scheduled.fault, number: scheduled.number, ...step },
-        }),
+      note: (what, nodes, { mayEndPrograms, ...step } = {}) => {
+        const { fault, number } = scheduled;
+        this.#annotate('step', what, { nodes, details: { fault, number, ...step } });
+        if (!mayEndPrograms) return;
+        const effect = { fault: step.actsAs ?? fault, nodes, from: time.now(), deniesResource: true };
+        for (const effects of [this.#effects, this.#ofSteps]) effects.push(effect);
+      },
       restart,
       features,
       scenario: {

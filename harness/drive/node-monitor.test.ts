@@ -1,7 +1,4 @@
-/**
- * These tests check which node exits count as crashes, and how the monitor tracks leaders. Both affect whether a run
- * can pass.
- */
+/** These tests check how the monitor tracks leaders, which affects whether a run can pass. */
 import { expect, test } from 'vitest';
 import { readHistory } from '../judge/read-history.ts';
 import { annotationsNamed } from '../record/annotations.ts';
@@ -39,7 +36,7 @@ function monitored({ leaders, roles, watchRoles, first, ...more }: Given = {}) {
     time,
     recorder,
     log: () => {},
-    mayBeDownByFault: () => false,
+    detectCrashes: async () => {},
     ...more,
   });
   /** Lets the monitor observe the nodes while `act` runs. */
@@ -54,91 +51,6 @@ function monitored({ leaders, roles, watchRoles, first, ...more }: Given = {}) {
 
 const { signal } = new AbortController();
 const never = (): Promise<never> => new Promise(() => {});
-
-test.each([
-  ['running paused', 0],
-  ['dead', 1],
-  ['dead dead', 1],
-  ['dead running dead', 2],
-  ['dead silent dead', 1],
-  ['silent', 0],
-  ['killed', 0],
-  ['dead killed dead', 2],
-])('a node that is %s at successive checks has crashed %i times', async (steps, crashes) => {
-  let step = '';
-  const { monitor, time } = monitored({
-    first: {
-      state: async () => (step === 'silent' ? never() : step === 'killed' ? 'dead' : (step as NodeState)),
-    },
-    mayBeDownByFault: () => step === 'killed',
-  });
-  for (step of steps.split(' ')) await time.run(() => monitor.detectCrashes());
-  expect(monitor.crashes).toHaveLength(crashes);
-});
-
-test('a node has not crashed if a fault was active before or after it was asked', async () => {
-  for (const isDownAtFirst of [true, false]) {
-    let isDown = isDownAtFirst;
-    const { monitor, time } = monitored({
-      first: { state: async () => ((isDown = !isDown), 'dead') },
-      mayBeDownByFault: () => isDown,
-    });
-    await time.run(() => monitor.detectCrashes());
-    expect(monitor.crashes).toEqual([]);
-  }
-});
-
-test('a crash is marked within about a second, with its exit status and output, even if the node runs again later', async () => {
-  const { time, states, during, annotations } = monitored({
-    first: { exitStatus: async () => ({ code: 3, signal: undefined }) },
-  });
-  await during(async () => {
-    await time.sleep(2100);
-    states['n1'] = 'dead';
-    await time.sleep(1000);
-    states['n1'] = 'running';
-  });
-  expect(annotations()).toMatchObject([
-    { name: 'crash', time: 3e9, nodes: ['n1'], details: { code: 3, lastLines: ['n1 says goodbye'] } },
-  ]);
-});
-
-test.each([
-  { answer: true, fault: 'none', crashes: 1, asked: 1 },
-  { answer: false, fault: 'none', crashes: 0, asked: 1 },
-  { answer: 'error', fault: 'none', crashes: 0, asked: 1 },
-  { answer: true, fault: 'on this node', crashes: 0, asked: 1 },
-  { answer: true, fault: 'with unknown targets', crashes: 0, asked: 0 },
-])(
-  'a restart by a supervisor is a crash unless a fault explains it: %j',
-  async ({ answer, fault, ...expected }) => {
-    let asked = 0;
-    const { monitor, time } = monitored({
-      first: {
-        hasRestarted: async () => (asked++, answer === 'error' ? expect.unreachable() : answer === true),
-      },
-      mayBeDownByFault: () => fault !== 'none',
-      isTargetOfFault: () => fault === 'on this node',
-    });
-    await time.run(() => monitor.detectCrashes());
-    expect({ crashes: monitor.crashes.length, asked }).toEqual(expected);
-  },
-);
-
-test.each([
-  { dead: ['n1', 'n2'], restartedBy: undefined, isOver: true },
-  { dead: ['n1'], restartedBy: undefined, isOver: false },
-  { dead: ['n1', 'n2'], restartedBy: 'a supervisor', isOver: false },
-])('a run learns when no node is left: %j', async ({ dead, restartedBy, isOver }) => {
-  let isTold = false;
-  const { monitor, time, states } = monitored({
-    first: { restartedBy },
-    onAllCrashed: () => (isTold = true),
-  });
-  for (const name of dead) states[name] = 'dead';
-  await time.run(() => monitor.detectCrashes());
-  expect(isTold).toBe(isOver);
-});
 
 /**
  * Simulates a series of leadership changes, and returns what the monitor concluded. Each element of `periods` lists the

@@ -1,8 +1,6 @@
 import type { Recorder } from '../record/recorder.ts';
 import type { Cluster, Node } from '../runtime.ts';
-import { exitDescription, lastOutputLines } from '../support/last-output.ts';
 import type { Leader } from '../system.ts';
-import { endingOf, type NodeEnding } from './node-ending.ts';
 import type { Readiness } from './ready.ts';
 import { messageOf, withTimeout } from './timeout.ts';
 import type { AnnotationArguments } from '../record/annotations.ts';
@@ -21,48 +19,24 @@ const stateIntervalMs = 1000;
 const settledIntervalMs = 1000;
 const timeoutMs = 500;
 /**
- * The timeout for checking whether a node has restarted. If the response takes longer than this, the restart goes
- * unnoticed.
- */
-const restartsTimeoutMs = 10_000;
-/**
  * The longest interval between two polls of a node. Nodes that respond slowly are polled less often, up to this limit.
  */
 const maxIntervalMs = 1500;
-
-/** Describes a node whose process exited even though no fault had targeted it. */
-export interface Crash extends NodeEnding {
-  readonly node: string;
-  /** The time at which the crash was detected, in nanoseconds since the run began. */
-  readonly time: number;
-}
 
 export interface NodeMonitorRequest extends Readiness {
   readonly cluster: Cluster;
   readonly recorder: Recorder;
   readonly log: (line: Readonly<Record<string, unknown>>) => void;
-  /** Returns whether a fault has killed this node, or may have killed it. */
-  readonly mayBeDownByFault: (node: string) => boolean;
-  /**
-   * Called when all nodes have exited on their own and nothing will restart them. Returns whether the run is going to
-   * end now.
-   */
-  readonly onAllCrashed?: () => boolean;
-  /**
-   * Returns whether this node is known to be the target of a fault that can kill it. Unlike `mayBeDownByFault`, it does
-   * not return true merely because a fault with unknown targets is being injected.
-   */
-  readonly isTargetOfFault?: (node: string) => boolean;
+  /** Checks whether a node has crashed. Never rejects. */
+  readonly detectCrashes: () => Promise<void>;
 }
 
 /**
- * Monitors the nodes during a run, and records their role changes and crashes in the history. A node that does not
- * respond does not delay the monitoring of the others.
+ * Monitors the nodes during a run, records their role changes in the history, and has them checked for crashes. A node
+ * that does not respond does not delay the monitoring of the others.
  */
 export class NodeMonitor {
-  readonly crashes: Crash[] = [];
   readonly #request: NodeMonitorRequest;
-  readonly #dead = new Set<string>();
   /** The nodes that have been queried for the leader and have not responded yet. */
   readonly #pending = new Set<Node>();
   /** The earliest time at which each node may be polled again, in nanoseconds since the run began. */
@@ -78,7 +52,6 @@ export class NodeMonitor {
   readonly #ledAtFirst = new Map<string, boolean>();
   readonly #haveLed = new Set<string>();
   #loggedSilence = false;
-  #isRunOver = false;
 
   constructor(request: NodeMonitorRequest) {
     this.#request = request;
@@ -118,18 +91,21 @@ export class NodeMonitor {
     // By now, every node that has a role has reported it. Record the remaining nodes as not having started as leaders,
     // even if `leader` turns out to be the first role that they report.
     if (unwatch) for (const { name } of cluster.nodes) this.#noteFirstRole(name, false);
+    let detection: Promise<void> | undefined;
     try {
       let checkedAt = time.now();
       while (!signal.aborted) {
         if (!cluster.watchRoles && system.leaders) this.#pollLeaders(signal);
         if (time.now() - checkedAt >= stateIntervalMs * 1e6) {
-          await this.detectCrashes();
-          checkedAt = time.now();
+          checkedAt = Infinity;
+          // Reading a core dump takes seconds, and must not delay the polls.
+          detection = this.#request.detectCrashes().then(() => void (checkedAt = time.now()));
         }
         await time.sleep(intervalMs, signal).catch(() => {});
       }
     } finally {
       unwatch?.();
+      await detection;
     }
   }
 
@@ -241,62 +217,6 @@ export class NodeMonitor {
 
   #annotateRole(node: string, what: string, role: string, term?: number): void {
     this.#annotate('role', `${node} ${what}`, { nodes: [node], details: { role, term } });
-  }
-
-  /** Records a crash for every node that has exited since the last call, unless a fault may have killed it. */
-  async detectCrashes(): Promise<void> {
-    const { cluster, time, mayBeDownByFault } = this.#request;
-    const found = await Promise.all(
-      cluster.nodes.map(async (node: Node) => {
-        if (node.hasRestarted && (await this.#hasRestarted(node)))
-          return { node: node.name, ...(await endingOf(node, this.#request)) };
-        if (mayBeDownByFault(node.name)) return void this.#dead.delete(node.name);
-        const state = await withTimeout(time, timeoutMs, undefined, () => node.state()).catch(
-          () => undefined,
-        );
-        // Check again, because a fault may have killed the node while its state was being queried.
-        if (state === undefined || mayBeDownByFault(node.name)) return;
-        if (state !== 'dead') return void this.#dead.delete(node.name);
-        if (this.#dead.has(node.name)) return;
-        this.#dead.add(node.name);
-        return { node: node.name, ...(await endingOf(node, this.#request)) };
-      }),
-    );
-    if (cluster.nodes.every(({ name, restartedBy }) => this.#dead.has(name) && restartedBy === undefined))
-      this.#isRunOver = this.#request.onAllCrashed?.() === true;
-    for (const crash of found)
-      if (crash)
-        this.recordCrash(crash, `${crash.node} crashed unexpectedly${exitDescription(crash.exitStatus)}`);
-  }
-
-  /**
-   * Returns whether the node exited on its own, rather than because of a fault, and was then started again by a restart
-   * policy.
-   */
-  async #hasRestarted(node: Node): Promise<boolean> {
-    const { time, mayBeDownByFault, isTargetOfFault } = this.#request;
-    const isTarget = isTargetOfFault?.(node.name) ?? false;
-    // Do not ask whether the node has restarted until the targets of the current fault are known. No restart is missed,
-    // because the node's restart flag stays set until it is read.
-    if (mayBeDownByFault(node.name) && !isTarget) return false;
-    const asked = withTimeout(time, restartsTimeoutMs, undefined, async () => node.hasRestarted?.());
-    return (await asked.catch(() => false)) === true && !isTarget;
-  }
-
-  /**
-   * Records a crash in the history, and reports it to the user immediately. Only the first crash is shown with the
-   * node's output.
-   */
-  recordCrash(crash: Omit<Crash, 'time'>, what: string): void {
-    const { time, traits, log } = this.#request;
-    const { node, exitStatus, lastLines } = crash;
-    const count = this.crashes.push({ ...crash, time: time.now() });
-    log({ node, message: 'crashed unexpectedly', ...exitStatus, lastLines });
-    this.#annotate('crash', what, { nodes: [node], details: { ...exitStatus, lastLines } });
-    // Do not print the crash in a simulation or after the run has ended, because the verdict follows immediately and
-    // shows the crash anyway.
-    if (traits.hasVirtualTime || this.#isRunOver) return;
-    for (const progress of count === 1 ? lastOutputLines(what, lastLines) : [what]) log({ progress });
   }
 
   #annotate(...annotation: AnnotationArguments): void {

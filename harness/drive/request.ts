@@ -13,7 +13,7 @@ import type { Workload } from '../workload.ts';
 import type { Counts } from './load.ts';
 import type { FaultCounts } from './nemesis.ts';
 import type { LoopDelay } from './event-loop-monitor.ts';
-import type { Crash } from './node-monitor.ts';
+import type { Crash } from './exits.ts';
 
 export interface DriveRequest {
   readonly plan: Plan;

@@ -48,6 +48,12 @@ export class ReturningNodes {
     for (const node of nodes) if (!this.#watched.has(node.name)) void this.#watch(node, signal);
   }
 
+  /** Checks a node that has been restarted after an exit of its own, until it is ready or the signal is aborted. */
+  afterRestart(node: Node, signal: AbortSignal): void {
+    this.#notReady.add(node.name);
+    if (!this.#watched.has(node.name)) void this.#watch(node, signal);
+  }
+
   async #watch(node: Node, signal: AbortSignal): Promise<void> {
     const { time } = this.#readiness;
     const { name } = node;

@@ -2,6 +2,7 @@
  * These tests check how a run handles crashes, and which disruptions the run itself is allowed to cause. A bug in
  * either area could make Labrys report a violation in a correct system.
  */
+import { exit } from './testing/register-cluster.ts';
 import { expect, test } from 'vitest';
 import type { Fault } from '../fault.ts';
 import type { Plan } from '../record/plan.ts';
@@ -40,7 +41,8 @@ test.each<readonly [string, Crashing, string]>([
     'main healing final end',
   ],
   ['all simulated nodes crash', { crashes: 3 }, 'main healing final end'],
-  ['all real nodes crash', { crashes: 3, plan: { runtime: 'local' } }, 'main end'],
+  ['all real nodes crash', { crashes: 3, plan: { runtime: 'local' } }, 'main healing final end'],
+  ['they crash and forget', { crashes: 3, system: FORGETFUL, plan: { runtime: 'local' } }, 'main end'],
   ['they may crash', { crashes: 3, plan: { runtime: 'local', ...ALLOWED } }, 'main healing final end'],
   [
     'they crash after a fault',
@@ -49,7 +51,7 @@ test.each<readonly [string, Crashing, string]>([
   ],
 ])('the phases of a run if %s', async (_, { crashes, plan, system, faults = [isolate] }, phases) => {
   const setup: System['setup'] = async (nodes, { time }) => {
-    for (const node of nodes.slice(0, crashes)) time.after(1000, () => void node.kill());
+    for (const node of nodes.slice(0, crashes)) time.after(1000, () => void exit(node));
   };
   const { annotations, summary } = await driven(
     { ...SHORT, ...plan },
@@ -60,7 +62,7 @@ test.each<readonly [string, Crashing, string]>([
 });
 
 test('the restart of a node that is down after the faults is recorded before it begins', async () => {
-  const setup: System['setup'] = async ([node], { time }) => void time.after(1000, () => void node?.kill());
+  const setup: System['setup'] = async ([node], { time }) => void time.after(1000, () => void exit(node));
   const { annotations } = await driven(SHORT, { systemFrom: (own) => ({ ...own, setup }) });
   const ofNode = annotations.filter(({ name, nodes }) => name !== 'role' && nodes?.join() === 'n1');
   expect(ofNode.map(({ name }) => name)).toEqual(['crash', 'step', 'restarted']);

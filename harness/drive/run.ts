@@ -2,7 +2,6 @@ import type { Operations } from 'knossos-js';
 import type { ClientBinding } from '../client.ts';
 import { EnvironmentError, NodeError } from '../errors.ts';
 import { errorLine } from '../support/inspect-error.ts';
-import { exitDescription } from '../support/last-output.ts';
 import type { Tolerated, Step } from '../fault.ts';
 import type { Phase } from '../record/plan.ts';
 import { seeded, type Random } from '../random.ts';
@@ -14,6 +13,7 @@ import type { WatchedCallbacks } from './callbacks.ts';
 import { ClientPrograms } from './client-programs.ts';
 import { watchConnections } from './connections.ts';
 import { delayDuringFaults, recordConditions } from './simulated-delays.ts';
+import { NodeExits } from './exits.ts';
 import { FinalPhase } from './final-phase.ts';
 import { Load } from './load.ts';
 import { sessionRulesOf } from './sessions.ts';
@@ -30,7 +30,6 @@ import { type Readiness, readySeconds, recover, repairOf, untilReady } from './r
 import type { DriveRequest, DriveSummary, RunStage } from './request.ts';
 import { generatorOf } from './source.ts';
 import { recordWrongData, verifyStoredData } from './stored-data.ts';
-import { endingOf, type NodeEnding } from './node-ending.ts';
 import { NodeMonitor } from './node-monitor.ts';
 import { collectReports } from './node-reports.ts';
 import { RecoveryCheck } from './recovery-check.ts';
@@ -101,6 +100,7 @@ export class RunDriver {
   readonly #random: Random;
   readonly #began: number;
   readonly #triggers: Triggers;
+  readonly #exits: NodeExits;
   readonly #monitor: NodeMonitor;
   readonly #nemesis: Nemesis;
   readonly #load: Load;
@@ -111,15 +111,18 @@ export class RunDriver {
   readonly #readiness: Readiness;
   /** The nodes that are not yet ready after a fault, each with the reason why. */
   readonly #waitingFor = new Map<string, string>();
-  /** Aborted when all nodes have crashed. This ends the main phase, because no operation could succeed anymore. */
+  /**
+   * Aborted when all nodes have crashed and stay down. This ends the main phase, because no operation could succeed
+   * anymore.
+   */
   readonly #allCrashed = new AbortController();
   /**
    * The nodes that are running but failed to become ready after a restart, each with the time at which it was started,
    * in nanoseconds.
    */
   readonly #overdue = new Map<string, number>();
-  /** The nodes that have exited during a restart for no apparent reason, and have not been ready since. */
-  readonly #failedStarts = new Map<string, NodeEnding>();
+  /** While this signal exists and is not aborted, a node that exits on its own is restarted. */
+  #restartsUntil: AbortSignal | undefined;
   #faultsEndedAt = 0;
   /** The end of the latest disturbance that has no heal, in nanoseconds. See {@link disturbsUntil}. */
   #disturbedUntil = -Infinity;
@@ -143,7 +146,14 @@ export class RunDriver {
       for (const node of suspects.marked(...recorded)) given.time.after(0, () => this.#load.onSuspect(node));
       return index;
     };
-    const request = { ...given, recorder: { ...given.recorder, annotate }, triggers, suspects };
+    const recorder = { ...given.recorder, annotate };
+    this.#exits = new NodeExits({
+      ...given,
+      recorder,
+      faults: () => this.#nemesis,
+      onDown: (node) => this.#restartsUntil && this.#nemesis.restartSoon(node, this.#restartsUntil),
+    });
+    const request = { ...given, system: this.#exits.system, recorder, triggers, suspects };
     const { plan, cluster, workload, traits, journal = noJournal } = request;
     this.#request = request;
     this.#triggers = triggers;
@@ -162,24 +172,24 @@ export class RunDriver {
           this.#overdue.delete(node);
           this.#waitingFor.delete(node);
           this.#nemesis.noteReady(node);
+          this.#exits.noteReady(node);
         } else this.#waitingFor.set(node, reason);
         this.#reportProgress();
       },
     };
-    this.#monitor = new NodeMonitor({
-      ...request,
-      mayBeDownByFault: (node) => this.#nemesis.mayHaveKilled(node),
-      isTargetOfFault: (node) => this.#nemesis.isTarget(node),
-      onAllCrashed: () => {
-        if (!traits.hasVirtualTime && !plan.requires.allowCrashes)
-          this.#allCrashed.abort(new Error('all nodes have crashed'));
-        return this.#cannotRun;
-      },
-    });
+    const detectCrashes = async (): Promise<void> => {
+      await this.#exits.detect();
+      if (
+        !traits.hasVirtualTime &&
+        !plan.requires.allowCrashes &&
+        this.#exits.areAllLost(this.#survivesCrashes)
+      )
+        this.#allCrashed.abort(new Error('all nodes have crashed'));
+    };
+    this.#monitor = new NodeMonitor({ ...request, detectCrashes });
     if (cluster.nodes.some(({ install }) => install))
       this.#upgrade = new RollingUpgrade({
         ...request,
-        monitor: this.#monitor,
         restart: (node) => this.#restart(node),
       });
     this.#nemesis = new Nemesis({
@@ -262,6 +272,8 @@ export class RunDriver {
 
   async drive(): Promise<DriveSummary> {
     const { time, signal, cluster, messageLog, plan } = this.#request;
+    using exits = this.#exits;
+    if (this.#request.beforeLoad) await exits.noteKilled();
     const done = new AbortController();
     // An application's connections show which of its errors a fault can explain.
     const isWatched = plan.requires.hasProperties && plan.faults.length > 0;
@@ -273,9 +285,9 @@ export class RunDriver {
       measureSizes(this.#request, cluster.nodes, done.signal),
     ]);
     let failure = await this.#phases();
-    await this.#monitor.detectCrashes();
     done.abort(new Error('the run has ended'));
     await observers;
+    await exits.detect(true);
     const loop = await this.#load.close();
     const connections = await links;
     failure ??= this.#annotate(() => {
@@ -299,7 +311,7 @@ export class RunDriver {
       failure,
       operations: this.#load.counts,
       faults: this.#nemesis.counts,
-      crashes: this.#monitor.crashes,
+      crashes: exits.crashes,
       loop,
       events: this.#triggers.count,
       seconds: (time.now() - this.#began) / 1e9,
@@ -315,17 +327,22 @@ export class RunDriver {
   }
 
   /**
-   * Returns whether a node has crashed although the system is not designed to survive crashes. If the node were
-   * restarted, the final operations would blame the system for the lost data. The result is always false if the test
-   * kills nodes on purpose, because such a test expects the system to survive crashes.
+   * False if the system is not designed to survive crashes. If a node were restarted, the final operations would then
+   * blame the system for the lost data. A test that kills nodes on purpose expects the system to survive that.
    */
-  async #hasLostNode(): Promise<boolean> {
+  get #survivesCrashes(): boolean {
     const { system, settings, plan, faults } = this.#request;
     const isKilled = faults.some(({ needs }) => needs.includes('kill') || needs.includes('stop'));
-    if (isKilled || plan.requires.allowCrashes || !intolerancesOf(system, settings.options).includes('kill'))
-      return false;
-    await this.#monitor.detectCrashes();
-    return this.#monitor.crashes.length > 0;
+    return (
+      isKilled ||
+      plan.requires.allowCrashes === true ||
+      !intolerancesOf(system, settings.options).includes('kill')
+    );
+  }
+
+  async #hasLostNode(): Promise<boolean> {
+    await this.#exits.detect();
+    return this.#exits.crashes.some(({ isRunning }) => !isRunning);
   }
 
   /** Runs all phases, and resolves with the error that ended them early, if any. */
@@ -342,7 +359,7 @@ export class RunDriver {
       if (this.#upgrade) await this.#upgrade.begin();
       for (const phase of plan.phases) {
         if (this.#cannotRun) return undefined;
-        if (phase.name === 'final' && (await this.#hasLostNode())) return undefined;
+        if (phase.name === 'final' && !this.#survivesCrashes && (await this.#hasLostNode())) return undefined;
         // Recover before creating the final generator. The main generator keeps running during the recovery, and the
         // final generator must account for all of its operations.
         if (phase.name === 'final' && !signal.aborted)
@@ -360,7 +377,7 @@ export class RunDriver {
         if (phase.name === 'final') {
           // A longer load leaves more to check.
           const seconds = phase.seconds && phase.seconds * this.#overrun;
-          await this.#final.run({ ...phase, seconds }, generatorOf(source));
+          await this.#withRestarts(() => this.#final.run({ ...phase, seconds }, generatorOf(source)));
           await verifyStoredData(this.#request);
           continue;
         }
@@ -369,7 +386,7 @@ export class RunDriver {
         main = { phase, source: generator };
         const end = AbortSignal.any([signal, this.#allCrashed.signal, ...(endOfLoad ? [endOfLoad] : [])]);
         const open = phase.finishesRound ? { ...phase, seconds: undefined } : phase;
-        const runLoad = (): Promise<void> => this.#load.run(open, generator, end);
+        const runLoad = (): Promise<void> => this.#withRestarts(() => this.#load.run(open, generator, end));
         await (phase.faultsAllowed ? this.#withFaults(phase, runLoad) : runLoad());
       }
       return undefined;
@@ -378,6 +395,13 @@ export class RunDriver {
       log({ message: 'the run failed', error: failure.stack ?? failure.message });
       return failure;
     }
+  }
+
+  /** Restarts the nodes that exit while a load runs, if the system is designed to survive that. */
+  async #withRestarts(runLoad: () => Promise<void>): Promise<void> {
+    const ended = new AbortController();
+    if (this.#survivesCrashes) this.#restartsUntil = ended.signal;
+    await runLoad().finally(() => ended.abort(new Error('the load has ended')));
   }
 
   /** Injects faults while the load runs, and heals them when the phase ends. */
@@ -429,8 +453,6 @@ export class RunDriver {
     recorder.annotate('phase', 'healing');
     const note = this.#note.bind(this);
     try {
-      // Crashes must be detected now, before the nodes that are down are restarted.
-      await this.#monitor.detectCrashes();
       // A late message may still ask the cluster to remove a member.
       const lateMs = system.membership && cluster.delays?.pendingMs;
       if (lateMs) await time.sleep(lateMs + settleMs, signal);
@@ -448,16 +470,15 @@ export class RunDriver {
       }
       throw error;
     }
-    const crashes = this.#monitor.crashes.length;
-    if (crashes > 0) {
-      const nodes = [...new Set(this.#monitor.crashes.map(({ node }) => node))];
-      recorder.annotate('restarted', `${nodes.join(', ')} restarted after crashing`, { nodes });
-    }
-    if (main) await this.#recovery.run(main.phase, main.source);
+    const crashes = this.#exits.crashes.length;
+    // A crash that keeps recurring is a violation already, and would make the check wait in vain for the errors to end.
+    const isRecurring =
+      !plan.requires.allowCrashes && new Set(this.#exits.crashes.map(({ title }) => title)).size < crashes;
+    if (main && !isRecurring) await this.#withRestarts(() => this.#recovery.run(main.phase, main.source));
     // Restart any node that crashed under the load of the recovery check, so that the final reads show which of its
     // data survived.
-    await this.#monitor.detectCrashes();
-    if (this.#monitor.crashes.length > crashes && !signal.aborted)
+    await this.#exits.detect();
+    if (this.#exits.crashes.length > crashes && !signal.aborted)
       await recover(this.#readiness, cluster.nodes, signal, log, note).catch((error: unknown) =>
         log({ message: 'a node that crashed did not start again', error: messageOf(error) }),
       );
@@ -472,23 +493,14 @@ export class RunDriver {
     try {
       if (!signal.aborted) await untilReady(this.#readiness, node, signal);
     } catch (error) {
-      const state = await node.state();
-      if (state === 'running') this.#overdue.set(node.name, since);
-      // A node may exit because it cannot reach another one, but only if another fault has interfered.
-      else if (state === 'dead' && this.#nemesis.hasOnlyTakenDown(node.name))
-        this.#failedStarts.set(node.name, await endingOf(node, this.#request));
+      if ((await node.state()) === 'running') this.#overdue.set(node.name, since);
+      // Examine the exit now, while the faults that surrounded it are still active.
+      else await this.#exits.detect();
       throw error;
     }
-    const failed = this.#failedStarts.get(node.name);
-    this.#failedStarts.delete(node.name);
-    if (failed)
-      this.#monitor.recordCrash(
-        { node: node.name, ...failed },
-        `${node.name} crashed${exitDescription(failed.exitStatus)} when it was first restarted`,
-      );
     // The node may have needed several attempts to start while its dependencies were down. Clear those restarts, so
     // that they are not reported as crashes.
-    if (node.hasRestarted) await node.hasRestarted();
+    if (node.takeRestart) await node.takeRestart();
   }
 
   #note(what: string, nodes: readonly string[], details?: Step): void {

@@ -93,10 +93,13 @@ test('with `forward` no node goes back, and with `downgrade` all do', async () =
   expect((await upgraded({ variant: 'downgrade' })).counts.slice(0, 7)).toEqual([1, 2, 3, 2, 1, 0, 1]);
 });
 
-test('a node that refuses a downgrade has crashed and gets the new version again, which is not a violation', async () => {
+test('a node that refuses a downgrade gets the new version again, and has not crashed', async () => {
   const { counts, annotations } = await upgraded({ variant: 'downgrade', refusesDowngrade: true });
   expect(counts).toEqual([1, 2, 3, 2, 3]);
-  expect(annotations.filter(({ name }) => name === 'crash' || name === 'violation')).toMatchObject([
-    { name: 'crash', what: expect.stringMatching(/^n\d terminated after starting with the old version$/) },
+  expect(annotations.filter(({ name }) => ['crash', 'stop', 'violation'].includes(name))).toMatchObject([
+    {
+      name: 'stop',
+      what: expect.stringMatching(/^n\d stopped after starting with the old version$/),
+    },
   ]);
 });

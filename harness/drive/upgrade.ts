@@ -1,14 +1,10 @@
 import type { Replacement, Upgrade } from '../fault.ts';
 import type { Node, Release } from '../runtime.ts';
-import { exitDescription } from '../support/last-output.ts';
-import { endingOf } from './node-ending.ts';
-import type { NodeMonitor } from './node-monitor.ts';
 import type { DriveRequest } from './request.ts';
 import { versionAt } from './system-version.ts';
 import { messageOf } from './timeout.ts';
 
 export interface UpgradeRequest extends DriveRequest {
-  readonly monitor: NodeMonitor;
   /** Starts a node and waits until it is ready. */
   readonly restart: (node: Node) => Promise<void>;
 }
@@ -67,9 +63,6 @@ export class RollingUpgrade implements Upgrade {
     const settle = async (): Promise<void> => {
       await started.ready;
       if (this.releaseOf(node) !== release || (await node.state()) !== 'dead') return;
-      const ending = await endingOf(node, this.#request);
-      const what = `${node.name} terminated${exitDescription(ending.exitStatus)} after starting with the ${release} version`;
-      this.#request.monitor.recordCrash({ node: node.name, ...ending }, what);
       this.failed.add(release);
       // Roll back to the previous release, as an operator would.
       started = this.#start(node, before);

@@ -59,6 +59,18 @@ test('in the simulation, nodes can be controlled before the run, but have no add
   expect(await cluster.run()).toBeLinearizable();
 });
 
+test('a node that a test leaves killed before the run has not crashed', async () => {
+  await using cluster = await startCluster('raft', {
+    runtime: 'sim',
+    time: '3s',
+    nemesis: 'none',
+    seed: 1,
+    results,
+  });
+  await cluster.nodes[0]?.kill();
+  expect((await cluster.run()).verdict).not.toBe('violation');
+});
+
 test('a system’s file may print anything, even a result', async () => {
   const file = join(results, 'talkative.mjs');
   const example = new URL('../kit/example/system.ts', import.meta.url).href;

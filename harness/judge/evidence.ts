@@ -4,7 +4,7 @@ import { injectedFaults, type RecordedFault } from '../record/recorded-faults.ts
 import { availabilityFindings } from './availability.ts';
 import { durationOf, MIN_TESTED_S } from './coverage.ts';
 import { unexplainedFindings, type Mishap } from './explanations.ts';
-import type { CutShort, RecordedCrash, HistoryStatistics } from './statistics.ts';
+import type { CutShort, HistoryStatistics } from './statistics.ts';
 import type { Finding } from './finding.ts';
 import { limitFindings } from './limits.ts';
 import { commonestError, count, moment, plural } from './operation-phrases.ts';
@@ -252,7 +252,7 @@ function unconfirmed(faults: readonly RecordedFault[]): string {
 
 function endFindings(
   { requires }: Plan,
-  { crashes, coarse }: HistoryStatistics,
+  { crashes, stops = [], coarse }: HistoryStatistics,
   cutShort: CutShort | undefined,
 ): Finding[] {
   return [
@@ -263,29 +263,11 @@ function endFindings(
       enough: cutShort === undefined,
       shortfall: cutShort ? `the run was cut short: ${explainCutShort(cutShort)}` : '',
     },
-    ...crashes.map((crash) => crashFinding(crash, requires.allowCrashes === true)),
+    ...(requires.allowCrashes ? crashes.map(({ what }) => note('allowed crashes', what)) : []),
+    ...stops.map((stop) => note('deliberate stops', stop)),
     // This is only a note, because imprecise timestamps can hide a violation but cannot create one.
     ...coarse.map((delay) => note('precision of timestamps', delay)),
   ];
-}
-
-/**
- * Returns the finding for an unexpected crash. A crash does not violate any consistency model, but a system that
- * crashes on its own is not correct either.
- */
-function crashFinding({ what, output, time, lastLines }: RecordedCrash, allowed: boolean): Finding {
-  const seen = `${what}${output === undefined ? '' : `. Its last output was “${output}”`}`;
-  return {
-    kind: 'crash',
-    what: 'unexpected crashes',
-    required: allowed ? 'allowed' : 'none',
-    seen,
-    enough: allowed,
-    shortfall: `${seen}. If crashes are expected in this system, add --allow-crashes.`,
-    reason: what,
-    cases: [{ message: [what, ...lastLines].join('\n'), from: time, to: time }],
-    isBadNews: true,
-  };
 }
 
 function note(what: string, seen: string): Finding {

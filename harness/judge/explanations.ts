@@ -5,7 +5,12 @@
  */
 import type { Disturbance } from 'knossos-js';
 import { AFTERMATH_NS, isCloseTo, type Occasion } from 'knossos-js/authoring';
-import { annotationsNamed, type Annotation, type AnnotationNamed } from '../record/annotations.ts';
+import {
+  annotationsNamed,
+  restartAfter,
+  type Annotation,
+  type AnnotationNamed,
+} from '../record/annotations.ts';
 import { aftermathOf, isNoAnswer, kindOfError, soundsLikeDamage } from '../support/error-kinds.ts';
 import type { Plan } from '../record/plan.ts';
 import { disturbingFaults, recordedFaults, type RecordedFault } from '../record/recorded-faults.ts';
@@ -62,10 +67,9 @@ export function disturbancesIn(
       ...(aftermath > AFTERMATH_NS && { aftermath }),
     };
   });
-  const restarts = annotationsNamed(annotations, 'restarted');
-  const crashes = annotationsNamed(annotations, 'crash').map(({ time, nodes }) => ({
-    from: time - CRASH_NOTICED,
-    to: restarts.find((restart) => restart.time >= time)?.time ?? Infinity,
+  const crashes = annotationsNamed(annotations, 'crash').map(({ time, nodes, details }) => ({
+    from: (details?.since ?? time) - CRASH_NOTICED,
+    to: details?.isRunning ? time : (restartAfter(annotations, nodes, time) ?? Infinity),
     nodes,
     ...(aftermath > AFTERMATH_NS && { aftermath }),
   }));

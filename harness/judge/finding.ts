@@ -5,8 +5,8 @@ import type { EvidenceLine } from '../record/result.ts';
  * show if the run fell short.
  */
 export interface Finding extends EvidenceLine {
-  /** Identifies the findings that the verdict treats specially. */
-  readonly kind?: 'crash' | 'availability';
+  /** Identifies the finding that the verdict treats specially. */
+  readonly kind?: 'availability';
   readonly shortfall: string;
   /** The reason to give if this finding makes the verdict `undecided`. The default is `not enough evidence`. */
   readonly reason?: string;
@@ -15,7 +15,7 @@ export interface Finding extends EvidenceLine {
    * forgives such a test.
    */
   readonly isBadNews?: true;
-  /** The crashes or errors that the finding is about, each with its time in nanoseconds. */
+  /** The errors that the finding is about, each with its time in nanoseconds. */
   readonly cases?: readonly { readonly message: string; readonly from: number; readonly to: number }[];
   /** True if a pass requires this evidence even with `--evidence basic`. */
   readonly isBasic?: true;

@@ -550,22 +550,16 @@ const crash = {
   details: { code: 2, lastLines: ['panic: out of ids', 'goroutine 1 [running]:'] },
 } as const;
 
-test('a run in which a node crashed without a fault does not pass', async () => {
-  const what = 'n2 crashed unexpectedly with exit code 2 at 1000.000 s';
-  const seen = `${what}. Its last output was “panic: out of ids”`;
-  const result = await judged([...load(), crash]);
-  expect(result).toMatchObject({
-    verdict: 'undecided',
-    reason: what,
-    sentence: `No violation was found, but the run is inconclusive: ${seen}. If crashes are expected in this system, add --allow-crashes.`,
+test('a crash is a violation, which the verdict names before any other', async () => {
+  const sentence = 'n2 crashed unexpectedly with exit code 2 at 1000.000 s: “panic: out of ids”.';
+  expect(await judged([...load(), crash])).toMatchObject({
+    verdict: 'violation',
+    sentence,
+    symptoms: [{ name: 'crash/exit code 2: panic: out of ids' }],
   });
-  expect(result.evidence).toContainEqual({
-    what: 'unexpected crashes',
-    required: 'none',
-    seen,
-    enough: false,
-  });
-  expect((await judged([...load(true), crash])).verdict).toBe('violation');
+  const both = await judged([...load(true), crash]);
+  expect(both.sentence).toContain(`${sentence} There is also another violation.`);
+  expect([both.symptoms?.length, both.counterexample?.checker]).toEqual([2, 'linearizable']);
 });
 
 test('with --allow-crashes, a crash is mentioned with a pass', async () => {

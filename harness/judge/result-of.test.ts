@@ -197,12 +197,8 @@ table('the end of a run', [
     },
     'pass',
   ],
-  ['a node crashed', { annotations: [CRASH] }, 'undecided: unexpected crashes'],
-  [
-    'a node crashed, with basic evidence',
-    { annotations: [CRASH], requires: BASIC },
-    'undecided: unexpected crashes',
-  ],
+  ['a node crashed', { annotations: [CRASH] }, 'violation'],
+  ['a node crashed, with basic evidence', { annotations: [CRASH], requires: BASIC }, 'violation'],
   ['a node crashed, as it may', { annotations: [CRASH], requires: { allowCrashes: true } }, 'pass'],
   ['timestamps were imprecise', { annotations: [[2, 'coarse', 'late']] }, 'pass'],
   ['each key answered', { annotations: phases('main', 'final', 'end'), more: finalReads('ok') }, 'pass'],
@@ -254,9 +250,9 @@ table('the amount of evidence', [
     'pass: successful operations',
   ],
   [
-    'a crash, which little evidence allows',
+    'a crash, although little evidence is allowed',
     { annotations: [CRASH], requires: { allowLittleEvidence: true } },
-    'pass: unexpected crashes',
+    'violation',
   ],
   ['no concurrency', { operations: sequential }, 'undecided: concurrent operations'],
   [

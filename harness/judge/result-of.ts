@@ -7,6 +7,7 @@ import { leaves } from '../record/leaves.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
 import { shellPath } from '../support/source-location.ts';
 import { faultsOf } from './counterexample.ts';
+import { crashViolations } from './crashes.ts';
 import { cutShortOf } from './cut-short.ts';
 import { findingsOf, requiredFindings, unseenLosses } from './evidence.ts';
 import { groupsOf } from './explanations.ts';
@@ -55,6 +56,9 @@ export function resultOf(judged: ResultInput): Result {
     ...findingsOf(plan, statistics, cutShort, properties?.findings, unexplained),
     ...unseenLosses(leaves(found.map((one) => one.verdict))),
   ];
+  const crashes = plan.requires.allowCrashes ? [] : statistics.crashes;
+  // If a node crashes whenever it starts, the failure to recover is not a second problem.
+  const isEndedByCrash = cutShort?.why === 'failed' && crashes.at(-1)?.details.isStarting === true;
   const checks = cutShort?.faultyClient
     ? []
     : [
@@ -62,7 +66,8 @@ export function resultOf(judged: ResultInput): Result {
         ...(properties?.checked ? [properties.checked] : []),
         ...statistics.checked.map((verdict): Checked => ({ verdict })),
         ...otherChecks([
-          ...statistics.violations,
+          ...crashViolations(crashes),
+          ...statistics.violations.filter(({ check }) => check !== RECOVERY || !isEndedByCrash),
           ...violatingErrors(statistics),
           ...exceededLimits(evidence),
         ]),
@@ -113,7 +118,7 @@ export function resultOf(judged: ResultInput): Result {
     ...(verdict !== 'pass' && {
       symptoms: symptomsOf(
         plan,
-        { checks: verdicts, suspicious, findings: required, cutShort },
+        { checks: verdicts, suspicious, findings: required, cutShort, crashes, isEndedByCrash },
         judged.events,
       ),
     }),

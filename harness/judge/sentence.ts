@@ -1,5 +1,6 @@
 import type { Anomaly, Extent, Verdict } from 'knossos-js';
 import { describeExtent, nounOf, Phrase } from 'knossos-js/results';
+import { CRASH } from '../known-problem.ts';
 import type { SwarmTotals } from '../record/plan.ts';
 import {
   PROPERTIES,
@@ -67,8 +68,28 @@ const stating = (statement: string, caveat?: string): Summary => ({
   statement: [statement],
 });
 
+/** Summarizes the violations. The crashes come first, because they may have caused the others. */
+function violationSummary(input: SummaryInput): Summary {
+  const crashes = input.checks.find(({ checker }) => checker === CRASH)?.anomalies ?? [];
+  if (crashes.length === 0) return anomalySummary(input);
+  const first = crashes
+    .slice(0, MOST_CRASHES)
+    .map(({ explanation }) => explanation)
+    .join(' ');
+  if (input.violation === undefined || crashes.includes(input.violation.anomaly)) return stating(first);
+  const { sentence, statement, extent } = anomalySummary(input);
+  const start = `${first} There is also another violation. `;
+  return {
+    sentence: start + sentence,
+    statement: [start, ...statement],
+    ...(extent !== undefined && { extent }),
+  };
+}
+
+const MOST_CRASHES = 3;
+
 /** Summarizes a violation by stating its impact and then giving an example. */
-function violationSummary({ violation, checks, extents }: SummaryInput): Summary {
+function anomalySummary({ violation, checks, extents }: SummaryInput): Summary {
   const described = violation && anomalySentence(violation.anomaly, violation.operations);
   const { text, parts: statement } = described?.text ? described : new Phrase([violationCount(checks)]);
   const extent = extents.map(describeExtent).find((phrase) => phrase !== undefined);
@@ -202,7 +223,8 @@ const missingSentence = ({ missing }: SummaryInput): string =>
     : '';
 
 function crashSentences({ statistics }: SummaryInput): string {
-  return statistics.crashes.map(({ what }) => ` ${what}.`).join('');
+  const { crashes, stops = [] } = statistics;
+  return [...crashes.map(({ what }) => `${what}.`), ...stops].map((sentence) => ` ${sentence}`).join('');
 }
 
 /**
@@ -210,18 +232,15 @@ function crashSentences({ statistics }: SummaryInput): string {
  * time limit may complete the check without another run.
  */
 function undecided({ checks, findings, statistics, cutShort }: SummaryInput): Summary {
-  // A run ends early when all nodes have crashed. In that case, report the crash, because it explains any missing
-  // evidence.
-  const crash = cutShort && findings.find(({ kind, enough }) => kind === 'crash' && !enough);
   // Skip undecided properties here, because the findings already explain them.
   const unknown = checks.find(({ checker, valid }) => valid === 'unknown' && checker !== PROPERTIES);
-  if (unknown !== undefined && !crash) {
+  if (unknown !== undefined) {
     const reason = unknown.reason ?? 'it gave no reason';
     // The reason may come from a user's checker, or quote an exception.
     const sentence = `The ${unknown.checker} check gave no result: ${punctuateForeign(reason)}`;
     return { ...stating(sentence), reason, reasonKind: 'check undecided' };
   }
-  const missing = crash ?? findings.find(({ enough }) => !enough);
+  const missing = findings.find(({ enough }) => !enough);
   if (statistics.metrics.operations === 0)
     return {
       ...stating(

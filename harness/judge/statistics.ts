@@ -10,6 +10,7 @@ import type { RunSize, Workload } from '../workload.ts';
 import { unavailableIn, type UnavailableOperations } from './availability.ts';
 import { sessionMetrics } from './session-metrics.ts';
 import { countWithoutEvaluations } from './evaluations.ts';
+import { describeStops, recordedCrashes, type RecordedCrash } from './crashes.ts';
 import { Explanations } from './explanations.ts';
 import { judgeErrors, type JudgedErrors } from './judge-errors.ts';
 import { overloadIn, type Overload } from './overload.ts';
@@ -58,6 +59,8 @@ export interface HistoryStatistics {
    */
   readonly phases: readonly AnnotationNamed<'phase'>['what'][];
   readonly crashes: readonly RecordedCrash[];
+  /** Sentences that describe the deliberate stops that a fault excuses. */
+  readonly stops?: readonly string[];
   /** Whether a client program failed or missed a deadline during the run. */
   readonly hasFailedClient?: boolean;
   readonly lastOutput?: Result['lastOutput'];
@@ -91,17 +94,6 @@ interface Sometimes {
   readonly reason?: string;
   readonly hint?: string | undefined;
   readonly isBadNews?: true;
-}
-
-/** A crash in the history, which means that a node's process exited without having been killed by a fault. */
-export interface RecordedCrash {
-  /** A description of the crash, such as `n2 crashed unexpectedly with exit code 1 at 4.177 s`. */
-  readonly what: string;
-  /** The most informative line of the node's last output. */
-  readonly output?: string;
-  readonly lastLines: readonly string[];
-  /** The time at which the crash was noticed, in nanoseconds. */
-  readonly time: number;
 }
 
 interface RecordedViolation extends Explained {
@@ -223,7 +215,8 @@ export function statisticsOfFile(
     sometimes: [],
     cutShort,
     phases: annotationsNamed(annotations, 'phase').map(({ what }) => what),
-    crashes: annotationsNamed(annotations, 'crash').map(recordedCrash),
+    crashes: recordedCrashes(annotations),
+    stops: describeStops(annotations),
     hasFailedClient: annotations.some(({ name }) => name === 'client failure' || name === 'client late'),
     lastOutput: lastOutputOf(annotations),
     versions: recordedVersions(annotations),
@@ -253,15 +246,6 @@ function recordedCutShort(annotations: readonly Annotation[]): CutShort | undefi
   );
 }
 
-function recordedCrash({ what, time, details }: AnnotationNamed<'crash'>): RecordedCrash {
-  return {
-    what: `${what} at ${moment(time / 1e9)}`,
-    output: details?.lastLines && errorLine(details.lastLines),
-    lastLines: details?.lastLines ?? [],
-    time,
-  };
-}
-
 const MAX_OUTPUTS = 3;
 
 /**
@@ -269,14 +253,28 @@ const MAX_OUTPUTS = 3;
  * numbers are shown once.
  */
 function lastOutputOf(annotations: readonly Annotation[]): Result['lastOutput'] {
-  const withOutput = annotationsNamed(annotations, 'crash', 'client failure', 'failed', 'interrupted');
+  // A node that could not be restarted has been quoted with its crash.
+  const crashed = annotationsNamed(annotations, 'crash').flatMap(({ nodes = [], details }) =>
+    details?.isStarting ? nodes : [],
+  );
+  const withOutput = annotationsNamed(
+    annotations,
+    'crash',
+    'stop',
+    'client failure',
+    'failed',
+    'interrupted',
+  ).filter(({ name, nodes, details }) =>
+    name === 'stop' ? details?.release : name !== 'failed' || !crashed.includes(nodes?.[0] ?? ''),
+  );
   const outputs = withOutput.flatMap(({ name, what, time, nodes, details }) => {
     const lines = details?.lastLines;
     if (lines === undefined || (name === 'failed' && lines.length === 0)) return [];
     // If the run failed, the heading above the node's output can be brief, because the verdict already gives the
     // reason.
-    const title = name === 'failed' ? `${nodes?.[0]} failed` : `At ${moment(time / 1e9)}, ${what}`;
-    return [{ what: title, lines, kind: errorLine(lines) ?? name }];
+    const { since = time, title = errorLine(lines) ?? name } = name === 'crash' ? (details ?? {}) : {};
+    const heading = name === 'failed' ? `${nodes?.[0]} failed` : `At ${moment(since / 1e9)}, ${what}`;
+    return [{ what: heading, lines, kind: title }];
   });
   const kinds = Map.groupBy(outputs, ({ kind }) => kind.replace(/\d+/g, '0'));
   const first = [...kinds.values()].flatMap((alike) => alike.slice(0, 1)).slice(0, MAX_OUTPUTS);
@@ -297,7 +295,7 @@ function recordedViolation(annotation: AnnotationNamed<'violation'>): RecordedVi
 }
 
 /** The checks during a run that have no result only if the system did not settle after the faults. */
-const SUSPICIOUS = new Set(['recovery', 'end state', 'stored data']);
+const SUSPICIOUS = new Set(['recovery', 'end state', 'stored data', 'upgrade']);
 
 function recordedCheck({
   what,

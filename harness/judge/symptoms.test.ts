@@ -136,7 +136,7 @@ test.each<readonly [string, Circumstances, Case, string]>([
     'a crash besides the known loss',
     {},
     { annotations: [crash('boom')], anomalies: [['lost', EARLY]] },
-    'undecided',
+    'violation',
   ],
 ])('a known violation and %s', (_, when, run, expected) => {
   expect(standing('model/lost', when, run)).toBe(expected);
@@ -144,10 +144,10 @@ test.each<readonly [string, Circumstances, Case, string]>([
 
 test('a known crash does not hide a crash with other output', () => {
   const withCrashes = (...lines: string[]) =>
-    standing('no verdict/unexpected crashes', { message: ['disk full'] }, { annotations: lines.map(crash) });
+    standing('crash', { message: ['disk full'] }, { annotations: lines.map(crash) });
   expect([withCrashes('disk full'), withCrashes('disk full', 'null pointer')]).toEqual([
     'known',
-    'undecided',
+    'violation',
   ]);
 });
 
@@ -161,7 +161,8 @@ test('a frequent error that is known does not hide a rare one', () => {
   expect([withErrors('busy', 'busy'), withErrors('busy', 'busy', 'oops')]).toEqual(['known', 'undecided']);
 });
 
-test('an entry for all violations does not accept a test without a verdict', () => {
+test('an entry for all violations accepts neither a crash nor a test without a verdict', () => {
   expect(standing('', {}, { anomalies: [['stale', EARLY]] })).toBe('known');
-  expect(standing('', {}, { annotations: [crash('boom')] })).toBe('undecided');
+  expect(standing('', {}, { annotations: [crash('boom')] })).toBe('violation');
+  expect(standing('', {}, { operations: [{ at: 51, outcome: 'info', error: 'oops' }] })).toBe('undecided');
 });

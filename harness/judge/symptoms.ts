@@ -1,13 +1,14 @@
 /** Lists everything that went wrong in a run, and recognizes the known problems among it. */
 import type { Anomaly, History, Verdict } from 'knossos-js';
 import { AFTERMATH_NS } from 'knossos-js/authoring';
-import { covers, NO_VERDICT } from '../known-problem.ts';
+import { covers, CRASH, NO_VERDICT } from '../known-problem.ts';
 import { annotationsNamed, phaseAnnotation, type Annotation } from '../record/annotations.ts';
 import { leaves } from '../record/leaves.ts';
 import type { Plan, PlannedProblem } from '../record/plan.ts';
 import { disturbingFaults, recordedFaults } from '../record/recorded-faults.ts';
 import type { Symptom } from '../record/result.ts';
 import { truncate } from '../support/truncate.ts';
+import type { RecordedCrash } from './crashes.ts';
 import type { Finding } from './finding.ts';
 import type { CutShort } from './statistics.ts';
 
@@ -34,6 +35,9 @@ interface Outcome {
   /** The findings that a pass requires. */
   readonly findings: readonly Finding[];
   readonly cutShort: CutShort | undefined;
+  readonly crashes: readonly RecordedCrash[];
+  /** True if the run was cut short because a node crashed whenever it started. */
+  readonly isEndedByCrash: boolean;
 }
 
 /** The recorded events of a run. */
@@ -78,12 +82,13 @@ const descriptionOf = ({ reason, issue, until, source }: PlannedProblem): Sympto
  * Returns the violations and the bad news of a run. Only if there are none does it return what else prevented a
  * verdict, because a run that goes wrong usually tests too little as well.
  */
-function occurrencesIn({ checks, suspicious, findings, cutShort }: Outcome, events: Events): Occurrence[] {
+function occurrencesIn(outcome: Outcome, events: Events): Occurrence[] {
+  const { checks, suspicious, findings, cutShort, crashes, isEndedByCrash } = outcome;
   const output = annotationsNamed(events.annotations, 'failed').flatMap(
     (one) => one.details?.lastLines ?? [],
   );
   const violations = leaves(checks)
-    .filter(({ valid }) => valid === false)
+    .filter(({ valid, checker }) => valid === false && checker !== CRASH)
     .flatMap(({ checker, anomalies }): Occurrence[] =>
       anomalies.length === 0
         ? [{ name: checker, text: '', periods: [] }]
@@ -94,12 +99,14 @@ function occurrencesIn({ checks, suspicious, findings, cutShort }: Outcome, even
           })),
     );
   const missing = findings.filter(({ enough, isViolation }) => !enough && !isViolation);
-  const isFailureReported = violations.some(({ name }) => covers({ signature: RECOVERY }, name));
+  const isFailureReported =
+    isEndedByCrash || violations.some(({ name }) => covers({ signature: RECOVERY }, name));
   const failures = cutShort?.why === 'failed' && !isFailureReported ? [cutShort.message] : [];
   const bad = [
+    ...crashes.map(ofCrash),
     ...violations,
     ...failures.map((message) => withoutVerdict('could not run', [message, ...output].join('\n'))),
-    // An early end explains why the final state is unknown, but not the crashes and errors before it.
+    // An early end explains why the final state is unknown, but not the errors before it.
     ...missing.filter(({ isBadNews, cases }) => isBadNews && (!cutShort || cases)).flatMap(ofFinding),
     ...(cutShort ? [] : suspicious.map(ofCheck)),
   ];
@@ -119,6 +126,12 @@ const withoutVerdict = (what: string, text: string, periods: readonly Period[] =
   name: `${NO_VERDICT}/${what}`,
   text,
   periods,
+});
+
+const ofCrash = ({ what, title, time, details: { message, lastLines = [] } }: RecordedCrash): Occurrence => ({
+  name: `${CRASH}/${title}`,
+  text: [message === undefined ? what : `${what}: ${message}`, ...lastLines].join('\n'),
+  periods: [{ from: time, to: time }],
 });
 
 const ofCheck = ({ checker, reason = '' }: Verdict): Occurrence => withoutVerdict(checker, reason);

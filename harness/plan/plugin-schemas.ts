@@ -7,6 +7,10 @@ import { parseDatabaseUrl } from '../support/database-url.ts';
 import { list, mapOf, parse, positive, record, string, type Schema } from '../support/schema.ts';
 import { KnownProblem } from './config-schema.ts';
 
+const patterns = v.message(
+  v.array(v.instance(RegExp, 'a regular expression')),
+  'a list of regular expressions',
+);
 const func = v.function('a function');
 const object = record({});
 const anyList = list(v.unknown());
@@ -64,9 +68,8 @@ export const problemsOfSystem = defaultExport('defineSystem({ … })', {
       "an object of regular expressions, such as { 'a member installed a snapshot': /applied snapshot/ }, or a function that returns one",
     ),
   ),
-  expectedErrors: v.optional(
-    v.message(v.array(v.instance(RegExp, 'a regular expression')), 'a list of regular expressions'),
-  ),
+  expectedErrors: v.optional(patterns),
+  failStops: v.optional(patterns),
   known: v.optional(list(KnownProblem)),
   options: v.optional(object),
   bugs: v.optional(object),

@@ -80,6 +80,18 @@ const ofOutput = {
   lastLines: v.optional(list(string)),
 };
 
+const ofExit = {
+  ...ofOutput,
+  code: v.optional(number),
+  signal: v.optional(string),
+  /** The time at which Labrys noticed the failure, in nanoseconds. */
+  since: v.optional(number),
+  /** The assertion, panic, exception or error that the process printed. */
+  message: v.optional(string),
+  /** The fault that had damaged or denied a resource of the node, if any. */
+  fault: v.optional(string),
+};
+
 const ofEnd = {
   ...ofOutput,
   /** True if the client of the system under test is faulty, in which case a violation proves nothing. */
@@ -207,9 +219,33 @@ const anyAnnotation = v.variant('name', [
       term: v.optional(number),
     }),
   }),
-  // Records that a node's process exited although no fault had killed it.
-  annotation('crash', optionalDetails({ ...ofOutput, code: v.optional(number), signal: v.optional(string) })),
-  // Records that the nodes that had crashed are ready again.
+  // Records that a process of a node failed, and that no fault excuses this.
+  annotation(
+    'crash',
+    optionalDetails({
+      ...ofExit,
+      /** A name that is the same for every occurrence of this crash, such as `SIGSEGV in append_entry`. */
+      title: v.optional(string),
+      /** The function that failed, and its source line. */
+      place: v.optional(string),
+      /** A clause that says why a native crash has no stack. */
+      whyNoStack: v.optional(string),
+      /** True if the node kept running, because only a thread or a child process failed. */
+      isRunning: v.optional(flag),
+      /** True if the node exited before it had become ready. */
+      isStarting: v.optional(flag),
+    }),
+  ),
+  // Records that a process of a node ended on purpose, and that a fault excuses this.
+  annotation(
+    'stop',
+    optionalDetails({
+      ...ofExit,
+      /** The version that the node declined to start with, if that was the reason. */
+      release: v.optional(oneOf('old', 'new')),
+    }),
+  ),
+  // Records that a node that had crashed is ready again.
   annotation('restarted', {}),
   annotation('size', {
     details: record({
@@ -379,3 +415,13 @@ export function knownAnnotation(recorded: knossos.Mark): Annotation {
 export const ANNOTATION_NAMES: ReadonlySet<string> = new Set(
   anyAnnotation.options.map(({ entries }) => entries.name.literal),
 );
+
+/** Returns when these nodes were ready again after a crash that was recorded at `time`. Times are in nanoseconds. */
+export const restartAfter = (
+  annotations: readonly Annotation[],
+  crashed: readonly string[] = [],
+  time: number,
+): number | undefined =>
+  annotationsNamed(annotations, 'restarted').find(
+    (one) => one.time >= time && crashed.every((node) => one.nodes?.includes(node) ?? true),
+  )?.time;

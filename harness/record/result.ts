@@ -224,7 +224,7 @@ export type ErrorGroup = TypeOf<typeof ErrorGroup>;
 
 /** Something that went wrong in a run: a kind of violation, or a reason why there is no verdict. */
 export const Symptom = record({
-  /** The end of its signature, such as `set-full/lost` or `no verdict/unexpected crashes`. */
+  /** The end of its signature, such as `set-full/lost` or `no verdict/could not run`. */
   name: string,
   /** The known problem that it matches, if any. */
   known: v.optional(ProblemDescription),
@@ -357,7 +357,7 @@ export const Result = record({
   lastOutput: v.optional(
     list(
       record({
-        /** A description of the failure, such as `At 4.177 s, n2 crashed unexpectedly with exit code 1`. */
+        /** A description of the failure, such as `At 4.177 s, n2 crashed with exit code 1`. */
         what: string,
         /** The last lines of the process's output. */
         lines: list(string),

@@ -3,7 +3,7 @@
  * consists of the system with the options that the user gave it, the workload, and the name of a {@link Symptom}. It
  * does not depend on the seed, so the same problem has the same signature every night.
  */
-import { NO_VERDICT } from '../known-problem.ts';
+import { CRASH, NO_VERDICT } from '../known-problem.ts';
 import { argumentsOf } from '../support/shell-words.ts';
 import { systemName } from '../support/system-name.ts';
 import { leaves } from './leaves.ts';
@@ -13,21 +13,28 @@ import type { Result, RunVerdict, Symptom } from './result.ts';
 /** Returns the signatures of a run's violations, sorted and without duplicates. */
 export function signaturesOf(plan: Plan, { checks, verdict }: Result): readonly string[] {
   if (verdict !== 'violation') return [];
-  const prefix = prefixOf(plan);
   const found = leaves(checks)
     .filter(({ valid }) => valid === false)
     .flatMap(({ checker, anomalies }) => {
       const kinds = anomalies.map(({ kind }) => `/${kind}`);
-      return (kinds.length > 0 ? kinds : ['']).map((kind) => `${prefix}/${checker}${kind}`);
+      return (kinds.length > 0 ? kinds : ['']).map((kind) => signatureOf(plan, `${checker}${kind}`));
     });
   return [...new Set(found)].toSorted();
 }
 
 /** Returns the signatures of those symptoms of a run that are not known. */
 export function unknownSignaturesOf(plan: Plan, { symptoms = [] }: Result): readonly string[] {
-  const prefix = prefixOf(plan);
-  return symptoms.flatMap(({ name, known }) => (known ? [] : `${prefix}/${name}`)).toSorted();
+  return symptoms.flatMap(({ name, known }) => (known ? [] : signatureOf(plan, name))).toSorted();
 }
+
+/** Returns the signature of a symptom. A crash is the same under every workload, so it has a `*` in that place. */
+export function signatureOf(plan: Plan, symptom: string): string {
+  const prefix = prefixOf(plan);
+  return `${isCrash(symptom) ? `${prefix.slice(0, -workloadPartOf(plan).length)}*` : prefix}/${symptom}`;
+}
+
+/** Returns whether the name of a symptom stands for a crash. */
+const isCrash = (symptom: string): boolean => symptom.startsWith(`${CRASH}/`);
 
 /**
  * Returns the first two parts of a run's signatures. The options are taken from the command that the user wrote,

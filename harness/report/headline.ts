@@ -1,3 +1,4 @@
+import { CRASH } from '../known-problem.ts';
 import type { Verdict } from 'knossos-js';
 import { describeExtent, adjectiveOf, GUARANTEE_TITLES } from 'knossos-js/results';
 import type { Plan } from '../record/plan.ts';
@@ -67,6 +68,9 @@ export function headline(plan: Plan, result: Result): Headline {
       return { glyph, subject, chip: 'All checks passed', title };
     }
     case 'violation': {
+      const [crash] = result.checks.find(({ checker }) => checker === CRASH)?.anomalies ?? [];
+      if (crash)
+        return { glyph, subject, chip: 'Crash', title: `${subject} crashed: ${formatName(crash.kind, 200)}` };
       const property = result.counterexample?.property;
       if (property !== undefined)
         return {

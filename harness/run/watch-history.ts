@@ -58,18 +58,27 @@ export function watchHistory(
   const limits = isBesideSimulation ? { operations: KEPT_IN_SIMULATION } : {};
   const excerpts = hasExcerpts ? new Excerpts(limits) : undefined;
   const observed = excerpts?.observe(recorder, environment.time) ?? recorder;
-  /** What a maintenance command has found wrong with the stored data. Such a violation needs no checker. */
-  let wrongData: string | undefined;
+  /**
+   * Wrong stored data or a crash, neither of which needs a checker. The tests of a swarm go on after a crash, because a
+   * frequent one would hide all other bugs.
+   */
+  let certain: string | undefined;
   const annotate: Recorder['annotate'] = (...annotation) => {
     if (annotation[0] === 'violation' && annotation[2]?.details?.check === STORED_DATA) {
       const found = `${STORED_DATA}/${annotation[2].details.kind}`;
-      if (!knownViolations.some((signature) => covers({ signature }, found)))
-        wrongData ??= `${annotation[1]}.`;
+      if (!knownViolations.some((signature) => covers({ signature }, found))) certain ??= `${annotation[1]}.`;
     }
+    if (
+      annotation[0] === 'crash' &&
+      plan.stopOnViolation &&
+      prepared.knownViolations === undefined &&
+      !plan.requires.allowCrashes
+    )
+      certain ??= `${annotation[1]}.`;
     return observed.annotate(...annotation);
   };
   const check = async (signal: AbortSignal): Promise<string | undefined> =>
-    wrongData ?? (await violationSoFar(prepared, excerpts?.next() ?? store.history(), signal));
+    certain ?? (await violationSoFar(prepared, excerpts?.next() ?? store.history(), signal));
   const { time } = environment;
   let lastCheckMs = 0;
   const nextCheck = async (signal: AbortSignal): Promise<string | undefined> => {

@@ -737,8 +737,8 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     behavior: 'trips-over-lock',
     about: 'The database exits when it is first restarted, and starts at the second attempt.',
     restarts: true,
-    verdict: 'undecided',
-    says: /db crashed .*when it was first restarted/,
+    verdict: 'violation',
+    says: /db crashed .*while it was starting/,
   },
   {
     behavior: 'chokes-on-repeats',

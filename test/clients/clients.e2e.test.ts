@@ -111,7 +111,7 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, '--client'), () => {
 describe.skipIf(noNamespaces)(unless(noNamespaces, 'the last output of a node'), () => {
   const CRASHING = join(import.meta.dirname, 'crashing.ts');
 
-  test('is shown at once, and the load ends when all nodes have crashed', async () => {
+  test('is shown at once, and the load ends when all nodes keep crashing', async () => {
     const { code, stdout, firstScreen } = await run(
       CRASHING,
       '--nodes',
@@ -123,11 +123,9 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'the last output of a node'),
       '--with',
       'within=500',
     );
-    expect(code, stdout).toBe(2);
-    expect(stdout).toMatch(
-      /n1 crashed unexpectedly with exit code 2\. Its last output:\n +│ panic: <index> out/,
-    );
-    expect(stdout).toContain('the run is inconclusive: n1 crashed');
+    expect(code, stdout).toBe(1);
+    expect(stdout).toMatch(/n1 crashed with exit code 2\. Its last output:\n +│ panic: <index> out/);
+    expect(stdout).toContain('crashed: panic: <index> out of range in main.apply');
     expect(firstScreen).toMatch(/exit code 2\. Its last output:.*panic: &lt;index/s);
   });
 
@@ -139,7 +137,7 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'the last output of a node'),
       const { code, stdout, result, page } = await run(CRASHING, ...words);
       expect(code, stdout).toBe(2);
       expect(stdout).toMatch(
-        /n1 terminated with exit code 1 after starting with the new version\. Its last output:.*RangeError/s,
+        /n1 stopped with exit code 1 after starting with the new version\. Its last output:.*RangeError/s,
       );
       expect(result.versions?.map(({ release }) => release)).toEqual(['old', 'new', 'old']);
       expect(page).toMatch(

@@ -2,16 +2,15 @@ import { defineSystem } from 'labrys';
 import replicas from '../../examples/replicas/system.ts';
 
 /**
- * A script that crashes the node like a panicking Go program, 1 s after its first write. The panic message is followed
- * by a lot of output.
+ * A script that crashes the node like a panicking Go program, after its first write and at each later start. The panic
+ * message is followed by a lot of output.
  */
 const AFTER_A_WRITE = `
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 (async () => {
-  while (!existsSync('log')) await sleep(50);
-  await sleep(1000);
-  console.error('panic: <index> out of range' + '\\ngoroutine'.repeat(100));
+  while (!existsSync('log')) await sleep(1000);
+  console.error('panic: <index> out of range\\n\\ngoroutine 1 [running]:\\nmain.apply()\\n\\t/db.go:7' + '\\ngoroutine'.repeat(100));
   process.exit(2);
 })();`;
 

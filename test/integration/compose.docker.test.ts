@@ -170,7 +170,7 @@ describe.skipIf(missing)(unless(missing, 'a compose file'), () => {
       ];
       const crashing = await start([...words, ...options], { CRASH: '1' }).finished;
       expect(crashing.code, crashing.stdout + crashing.stderr).toBe(0);
-      expect(crashing.stdout).toMatch(/app-\d\s+crashed\s+unexpectedly/);
+      expect(crashing.stdout).toMatch(/app-\d\s+crashed\s+with\s+exit\s+code\s+[1-9]/);
     },
   );
 

@@ -200,7 +200,7 @@ function drawSystemOptions(
 }
 
 /** Returns the workloads from which a swarm chooses, with the most productive ones first. */
-export function swarmWorkloadsOf(
+function swarmWorkloadsOf(
   { clients, swarmWorkloads }: System,
   options: Settings['options'],
 ): readonly string[] {

@@ -1,6 +1,6 @@
 import type { RecordedFault } from '../../record/recorded-faults.ts';
 import { recordedVersions } from '../../record/recorded-versions.ts';
-import { annotationsNamed, type Annotation } from '../../record/annotations.ts';
+import { annotationsNamed, restartAfter, type Annotation } from '../../record/annotations.ts';
 
 /** An interval during which a node had a particular role or state. Times are in seconds since the start of the run. */
 export interface NodeInterval {
@@ -42,13 +42,13 @@ export function nodeIntervals(
   // version change.
   const replacedAt = (node: string, time: number): number =>
     recordedVersions(annotations)?.find((one) => one.node === node && one.from >= time / 1e9)?.from ?? until;
-  const died = annotationsNamed(annotations, 'crash').flatMap(({ nodes = [], time }) =>
-    nodes.map((node): NodeInterval => ({
+  const died = annotationsNamed(annotations, 'crash').flatMap(({ nodes = [], time, details }) =>
+    (details?.isRunning ? [] : nodes).map((node): NodeInterval => ({
       node,
       kind: 'died',
       label: 'died',
-      from: time / 1e9,
-      to: replacedAt(node, time),
+      from: (details?.since ?? time) / 1e9,
+      to: Math.min(replacedAt(node, time), (restartAfter(annotations, [node], time) ?? Infinity) / 1e9),
     })),
   );
   const roles = rolesOf(annotations, until);

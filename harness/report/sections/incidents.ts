@@ -11,10 +11,10 @@ const SHOWN = 30;
  * periods in which Labrys was too slow to record exact times.
  */
 export function incidents(annotations: readonly Annotation[]): Html | '' {
-  const found = annotationsNamed(annotations, 'crash', 'client failure', 'coarse', 'errors');
+  const found = annotationsNamed(annotations, 'crash', 'stop', 'client failure', 'coarse', 'errors');
   if (found.length === 0) return '';
   return html`<section class="card" id="incidents">
-    <h2>Incidents <small>not caused by an injected fault</small></h2>
+    <h2>Incidents <small>that Labrys did not inject</small></h2>
     ${scroll(
       'Incidents',
       html`<table class="tbl">
@@ -38,7 +38,7 @@ export function incidents(annotations: readonly Annotation[]): Html | '' {
 /** Renders the last lines of output from a node or client that crashed. */
 function lastLines(annotation: Annotation): Html | '' {
   const lines =
-    annotation.name === 'crash' || annotation.name === 'client failure'
+    annotation.name === 'crash' || annotation.name === 'stop' || annotation.name === 'client failure'
       ? annotation.details?.lastLines
       : undefined;
   if (lines === undefined || lines.length === 0) return '';

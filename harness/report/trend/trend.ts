@@ -27,7 +27,7 @@ import {
   type TypeOf,
 } from '../../support/schema.ts';
 import { faultNamesOf, nameOfSystem } from '../format.ts';
-import { prefixOf, signaturesOf } from '../../record/signature.ts';
+import { signatureOf, signaturesOf } from '../../record/signature.ts';
 import { statementOf } from '../../record/statement.ts';
 import { withSeed } from '../../support/shell-words.ts';
 import { uniqueSuffix } from '../../support/unique-suffix.ts';
@@ -188,7 +188,7 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
     sentence: result.verdict === 'pass' ? statementOf(result).text : result.sentence,
     signatures: signaturesOf(plan, result),
     symptoms: (result.symptoms ?? []).map(({ name, known }) => ({
-      name: `${prefixOf(plan)}/${name}`,
+      name: signatureOf(plan, name),
       known,
     })),
     swarm: plan.swarm && v.parse(SwarmCounts, plan.swarm),

@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import { UsageError } from '../../errors.ts';
+import { CRASH } from '../../known-problem.ts';
 import type { Test } from '../../plan/command-line.ts';
 import { prepare } from '../../plan/prepare.ts';
 import { registerRun } from '../../provision/run-registry.ts';
@@ -68,7 +69,8 @@ export async function shrinkRun(
     forms: plan.forms,
   };
   let runs = 0;
-  const { checker } = shown;
+  // Any anomaly of the same checker will do, except that a different crash is a different bug.
+  const checker = shown.checker === CRASH ? `${CRASH}/${shown.anomaly.kind}` : shown.checker;
   // The `vm` runtime is deterministic, so each smaller test needs to run only once. However, any change to the options
   // produces a different run there, even if it removes no faults or operations.
   const isExact = plan.runtime === 'vm';
@@ -151,7 +153,10 @@ async function inChild(
 type Violates = (test: Test) => Promise<boolean>;
 
 const isViolated = ({ checks }: Result, name: string): boolean =>
-  leaves(checks).some(({ checker, valid }) => checker === name && valid === false);
+  leaves(checks).some(
+    ({ checker, valid, anomalies }) =>
+      valid === false && (checker === name || anomalies.some(({ kind }) => `${checker}/${kind}` === name)),
+  );
 
 /** Checks for the violation in the simulation, where one run is enough because it is deterministic. */
 const simulated =

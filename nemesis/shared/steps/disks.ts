@@ -47,8 +47,9 @@ async function breakDisk(
   trouble: DiskFault,
 ): Promise<Undo> {
   await diskOf(node).setFault(operation, trouble);
-  if (operation === 'allocate') noteStep(state, 'disk-full', [node], 'disk-full');
-  else noteStep(state, `disk-error for ${operation}s on`, [node], 'disk-error');
+  const [what, actsAs] =
+    operation === 'allocate' ? ['disk-full', 'disk-full'] : [`disk-error for ${operation}s on`, 'disk-error'];
+  state.context.note(`${what} ${node.name}`, [node.name], { actsAs, mayEndPrograms: true });
   const repair = async (): Promise<void> => {
     if (!state.effects.has(repair)) return;
     await diskOf(node).setFault(operation, {});

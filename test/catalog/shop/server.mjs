@@ -40,7 +40,7 @@ function database() {
   closeSync(directory);
   const lines = readFileSync(`${data}/journal`, 'utf8').split('\n').slice(0, -1);
   const rows = new Map(lines.map((line) => JSON.parse(line)));
-  if (crash === 'once' && rows.size === 0) setTimeout(() => process.exit(1), 3000);
+  if (crash === 'once' && rows.size === 0) setTimeout(() => process.exit(1), 2100);
   const lock = `${data}/lock`;
   if (behavior === 'trips-over-lock' && existsSync(lock)) {
     rmSync(lock);
