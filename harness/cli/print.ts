@@ -6,6 +6,7 @@ import type { Result } from '../record/result.ts';
 import { standingOf } from '../record/signature.ts';
 import { plural } from '../report/format.ts';
 import {
+  bugEntry,
   closingPart,
   knownInSwarm,
   verdictBlock,
@@ -13,7 +14,8 @@ import {
   type BlockOptions,
 } from '../report/terminal.ts';
 import type { Judged } from '../run/check-run.ts';
-import type { Concluded, DistinctViolation } from '../run/real-swarm.ts';
+import { listBugs } from '../report/bug-list.ts';
+import type { Concluded, NumberedRun } from '../run/real-swarm.ts';
 import { whyNoVerdict } from '../run/swarm-totals.ts';
 import { displayPath } from '../support/source-location.ts';
 import { printError, printOut } from '../support/output.ts';
@@ -108,15 +110,11 @@ export class RunPrinter {
   }
 
   /** Ends a swarm that went on after a violation. Each verdict has been printed, but may have scrolled out of sight. */
-  #printViolations(violations: readonly DistinctViolation[]): void {
-    printOut(`\nThe swarm found ${plural(violations.length, 'distinct violation')}.\n`);
-    for (const { tests, ...run } of violations) {
-      const [first, ...others] = tests.map(String);
-      const list = `${others.length > 1 ? 'tests' : 'test'} ${new Intl.ListFormat('en-GB').format(others)}`;
-      const again = others.length > 0 ? `, and again in ${list}` : '';
-      printOut(`\n✗ Found in test ${first}${again}:\n`);
-      this.#printClosing(run, run.result);
-    }
+  #printViolations(violations: readonly NumberedRun[]): void {
+    const bugs = listBugs(violations);
+    printOut(`\nThe swarm found ${plural(bugs.length, 'distinct problem')}.\n`);
+    for (const [i, bug] of bugs.entries())
+      printOut(`\n${bugEntry(i + 1, bug, { ...blockOptions(), folder: displayPath(bug.example.folder) })}\n`);
   }
 
   #printClosing({ plan, result, folder }: Judged, printed: Result): void {

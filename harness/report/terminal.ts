@@ -35,6 +35,7 @@ import {
 import { localCommand } from '../support/hints.ts';
 import { lastOutputLines } from '../support/last-output.ts';
 import { knownProblemsIn, standingOf, unknownSignaturesOf } from '../record/signature.ts';
+import type { ListedBug } from './bug-list.ts';
 import { describeCounts, describeProblem, extentOfKnown, unknownExamples } from './known-problems.ts';
 import { NO_PROOF } from '../record/statement.ts';
 
@@ -181,6 +182,34 @@ export function knownInSwarm(plan: Plan, result: Result, options: BlockOptions):
     ...paragraphs.map((text) => wrapped([{ text, kind: 'plain' }], paint, width).join('\n')),
     ...(isAll ? [commands(plan, result, paint, options.folder ?? `results/${result.run}`).join('\n')] : []),
   ].join('\n\n');
+}
+
+/** Returns one entry of the list of bugs with which a swarm ends. `options.folder` is the directory of its example. */
+export function bugEntry(
+  number: number,
+  {
+    title,
+    tests,
+    isOneCause,
+    example,
+    explanation,
+  }: ListedBug<{ plan: Plan; result: Result; number: number }>,
+  options: BlockOptions,
+): string {
+  const [paint, width] = [painter(options.colour), widthOf(options)];
+  const { plan, result } = example;
+  const list = new Intl.ListFormat('en-GB').format(tests.map(String));
+  const found =
+    tests.length === 1
+      ? `Found in test ${list}.`
+      : `Found in ${tests.length} tests (${list}), which ${isOneCause ? 'have the same cause' : 'look alike but may have different causes'}. The shortest is test ${example.number}.`;
+  return [
+    paint(['bold', 'red'], `✗ ${number}. ${escapeControls(title)}`),
+    ...[found, formatName(explanation, 600)].flatMap((text) =>
+      wrapped([{ text, kind: 'plain' }], paint, width),
+    ),
+    ...commands(plan, result, paint, options.folder ?? `results/${result.run}`),
+  ].join('\n');
 }
 
 /**

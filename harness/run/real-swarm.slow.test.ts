@@ -75,7 +75,7 @@ test('in a nightly run, a swarm goes on after a violation, and announces each di
   expect(printed.join('\n')).toMatch(/^a violation in test 1 [^]*^a repeated violation in test 2 /m);
   expect([run.plan.seed, announced]).toEqual([1, ['violation', 'violation']]);
   expect(trend.map(({ derivedSeed }) => derivedSeed)).toEqual([1, 1, 4]);
-  expect(run.violations?.map((one) => one.tests)).toEqual([[1, 2], [4]]);
+  expect(run.violations?.map((one) => one.number)).toEqual([1, 2, 4]);
 });
 
 test('a swarm that found a violation also lists the tests that saw other bad news', async () => {

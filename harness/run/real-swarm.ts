@@ -27,17 +27,14 @@ const GOES_ON = 'The swarm goes on to look for other violations. Ctrl-C or --sto
 
 /** The run that represents a test or a swarm. */
 export interface Concluded extends Judged, Pick<Run, 'annotations' | 'interrupted'> {
-  /** If a swarm went on after its first violation, these are all the distinct ones that were not known. */
-  readonly violations?: readonly DistinctViolation[];
-  /** The tests of a swarm that saw bad news without finding a new violation. Their numbers count from 1. */
-  readonly troubled?: readonly (Judged & { readonly number: number })[];
+  /** If a swarm went on after its first violation, these are all tests with a violation that was not known. */
+  readonly violations?: readonly NumberedRun[];
+  /** The tests of a swarm that saw bad news without finding a new violation. */
+  readonly troubled?: readonly NumberedRun[];
 }
 
-/** A run that was the first of its swarm to show a violation. */
-export interface DistinctViolation extends Judged {
-  /** The numbers of all tests that showed one of its new signatures, counting from 1. This run's number comes first. */
-  readonly tests: readonly number[];
-}
+/** A test of a swarm. Its number counts from 1. */
+export type NumberedRun = Judged & { readonly number: number };
 
 /**
  * Records each test in its own directory, and returns the run that represents the swarm. That is the first run with a
@@ -201,18 +198,11 @@ class FinishedTests {
       .toSorted((a, b) => a.number - b.number);
   }
 
-  get violations(): readonly DistinctViolation[] {
-    const found = [...this.#news].flatMap(([run, signatures]) => {
-      const first = this.#parts.find(({ plan }) => plan.run === run);
-      if (!first) return [];
-      const again = this.#parts
-        .filter((part) => part !== first)
-        .filter((part) => unknownViolationsOf(part).some((one) => signatures.includes(one)))
-        .map(({ number }) => number + 1);
-      const { folder, plan, result, number } = first;
-      return { folder, plan, result, tests: [number + 1, ...again.toSorted((a, b) => a - b)] };
-    });
-    return found.toSorted(({ tests: [a = 0] }, { tests: [b = 0] }) => a - b);
+  /** The tests that found a violation, with numbers that count from 1. */
+  get violations(): readonly NumberedRun[] {
+    return this.#parts
+      .filter((part) => unknownViolationsOf(part).length > 0)
+      .map(({ folder, plan, result, number }) => ({ folder, plan, result, number: number + 1 }));
   }
 
   get representative(): FinishedPart {

@@ -3,7 +3,6 @@ import { EnvironmentError } from '../errors.ts';
 import type { Test } from '../plan/command-line.ts';
 import { isSwarm } from '../plan/parse.ts';
 import { divideRealSwarm, divideSwarm, partOf } from '../plan/swarm/divide.ts';
-import { swarmWorkloadsOf } from '../plan/swarm/draw-test.ts';
 import { hasNewViolation, recordedOf } from '../plan/swarm/outcome.ts';
 import { prepare, type PreparedTest } from '../plan/prepare.ts';
 import { seedOf, type TestOptions } from '../plan/test-options.ts';
@@ -73,7 +72,7 @@ export async function testSystem(
   if (!prepared.runtime.traits.hasVirtualTime && !prepared.workload.hasProperties) {
     const tests = divideRealSwarm({ ...seeded.options, time: options.time ?? realSwarmMs });
     if (tests.length > 1) {
-      const { keepsGoing = isOpenEnded(options, prepared) } = ofSwarm;
+      const { keepsGoing = isOpenEnded(options) } = ofSwarm;
       return await runRealSwarm(seeded, tests, observer, { ...ofSwarm, keepsGoing });
     }
   }
@@ -119,13 +118,13 @@ export async function testSystem(
 }
 
 /**
- * Returns whether a swarm looks for any violation in any of several workloads. Such a swarm goes on after a violation,
+ * Returns whether a swarm looks for any violation. Such a swarm goes on after a violation,
  * because the most frequent problem, which is often a documented one, would otherwise hide all others. A swarm that asks
  * about one workload, model or seeded bug has its answer with the first violation.
  */
-function isOpenEnded({ workload, model, bug, stopOnViolation }: TestOptions, test: PreparedTest): boolean {
+function isOpenEnded({ workload, model, bug, stopOnViolation }: TestOptions): boolean {
   const isSpecific = workload !== undefined || model !== undefined || bug !== undefined;
-  return !isSpecific && !stopOnViolation && swarmWorkloadsOf(test.system, test.settings.options).length > 1;
+  return !isSpecific && !stopOnViolation;
 }
 
 const isFailure = (verdict: RunVerdict | undefined): boolean =>

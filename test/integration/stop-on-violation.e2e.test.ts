@@ -115,7 +115,7 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'a swarm on real nodes'), () 
   test('goes on after a violation, and lists each distinct one with its commands', async () => {
     const { code, stdout, tests } = await swarm();
     expect([code, tests]).toEqual([1, 2]);
-    const [, summary = ''] = stdout.split('The swarm found 2 distinct violations.');
+    const [, summary = ''] = stdout.split('The swarm found 2 distinct problems.');
     expect(summary.match(/Found in test \d|(?<=\/)(register|unique-ids)(?=\/)|reproduce/g)).toEqual([
       'Found in test 1',
       'reproduce',
