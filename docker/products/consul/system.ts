@@ -1,4 +1,5 @@
 import { type SystemContext, deadline, defineSystem, type Member, type Node } from 'labrys';
+import { OF_HASHICORP_RAFT } from '../fail-stops.ts';
 import { debianImage } from '../debian-image.ts';
 import { leadersAmong } from '../http-api.ts';
 import { ConsulApi } from './api.ts';
@@ -15,6 +16,7 @@ export default defineSystem({
   name: 'consul',
   about: 'Consul from Debian’s packages: a key-value store, replicated by Raft',
   readySeconds: 60,
+  failStops: OF_HASHICORP_RAFT,
   ports: { http: 8500, server: 8300, gossip: 8301 },
   options: {
     reads: {

@@ -1,7 +1,9 @@
 import { clientsOn, defineSystem, type Member, type Node, NotApplied, parseAddress } from 'labrys';
 import set from 'labrys/workloads/set';
+import { RESOURCE_FAILURES } from '../fail-stops.ts';
 import { condaVersions } from '../conda-versions.ts';
 import { askerOf, eventually, HttpApi, type HttpProduct } from '../http-api.ts';
+import { known } from './known.ts';
 
 const COUCHDB: HttpProduct = {
   name: 'CouchDB',
@@ -50,11 +52,13 @@ const setClient = clientsOn(({ node }) => new HttpApi(COUCHDB, node))(set, (api,
 
 export default defineSystem({
   name: 'couchdb',
+  known,
   about: 'a CouchDB cluster in which every node accepts writes and conflicting revisions are kept',
   rate: 40,
   // A conflict is normal, but it is not `NotApplied`, because one of the copies may have accepted the revision.
   expectedErrors: [/^CouchDB answered 409\b/],
   readySeconds: 90,
+  failStops: RESOURCE_FAILURES,
   ports: { http: 5984, epmd: 4369, cluster: 9100 },
   options: {
     conflicts: {

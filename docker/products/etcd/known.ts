@@ -1,12 +1,7 @@
 import type { KnownProblem } from 'labrys';
 
 /** The signatures under which a member that exits by itself is reported, depending on when it does. */
-const EXITS = [
-  '*/recovery',
-  '*/no verdict/recovery',
-  '*/no verdict/could not run',
-  '*/no verdict/unexpected crashes',
-];
+const EXITS = ['*/recovery', '*/no verdict/recovery', '*/no verdict/could not run', '*/crash'];
 
 const STALE_REGISTERS = ['stale read', 'lost write', 'lost update', 'not linearizable'].map(
   (kind) => `register/linearizable/${kind}`,
@@ -14,7 +9,12 @@ const STALE_REGISTERS = ['stale read', 'lost write', 'lost update', 'not lineari
 
 export const known: readonly KnownProblem[] = [
   {
-    signature: [...STALE_REGISTERS, 'set/set-full/lost', 'set/set-full/stale'],
+    signature: [
+      ...STALE_REGISTERS,
+      'register/linearizable/aborted read',
+      'set/set-full/lost',
+      'set/set-full/stale',
+    ],
     reason:
       'If a transaction has both a write and a read of a compacted revision, only some members apply it, so the members diverge.',
     issue: 'https://github.com/etcd-io/etcd/issues/18667',

@@ -7,4 +7,16 @@ export const known: readonly KnownProblem[] = [
     issue: 'https://jepsen.io/blog/2026-03-16-mariadb-galera-cluster-12.1.2',
     when: { versions: ['10.11'] },
   },
+  {
+    signature: ['*/recovery', '*/no verdict/recovery', '*/no verdict/could not run'],
+    reason: 'A server can misread its own cache after an incremental state transfer, and then never rejoins.',
+    issue: 'docker/products/galera/README.md',
+    when: { message: ['Unsupported WS version'] },
+  },
+  {
+    signature: '*/no verdict/growth of a node per operation',
+    reason:
+      'The memory of a server sometimes grows by 60 to 100 MB a second until it is restarted. The cause is unknown.',
+    issue: 'docker/products/galera/README.md',
+  },
 ];

@@ -1,4 +1,5 @@
 import { defineSystem, type Node } from 'labrys';
+import { OF_MYSQL } from '../fail-stops.ts';
 import { debianVersions } from '../debian-image.ts';
 import { adminOf } from '../mysql-admin.ts';
 import { mysqlForms } from '../mysql-forms.ts';
@@ -20,6 +21,7 @@ export default defineSystem({
   // After repeated partitions, the members have needed 12 s and several attempts to form one group again.
   electionSeconds: 15,
   needsMajority: true,
+  failStops: OF_MYSQL,
   ports: { sql: 3306, group: 4567, updates: 4568, copy: 4444 },
   options: {
     isolation: {

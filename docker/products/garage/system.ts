@@ -2,6 +2,7 @@ import { defineSystem, type Member, type Node, type Settings, type SystemContext
 import { condaVersions } from '../conda-versions.ts';
 import { askerOf, eventually } from '../http-api.ts';
 import { S3, s3Clients, untilStored } from '../s3.ts';
+import { known } from './known.ts';
 
 const CONFIG = 'garage.toml';
 const ADMIN_TOKEN = 'labrys';
@@ -19,6 +20,7 @@ const assigned = new WeakSet<Node>();
 
 export default defineSystem({
   name: 'garage',
+  known,
   about: 'Garage: an S3-compatible object store that keeps three copies and uses quorums',
   rate: 100,
   readySeconds: 90,

@@ -1,6 +1,7 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { clientsOn, defineSystem, type Node, parseAddress } from 'labrys';
 import set from 'labrys/workloads/set';
+import { RESOURCE_FAILURES } from '../fail-stops.ts';
 import { condaVersions } from '../conda-versions.ts';
 import { besideEtcd, ETCD_PORTS } from '../etcd/beside.ts';
 import etcd from '../etcd/system.ts';
@@ -8,6 +9,7 @@ import { askerOf, eventually } from '../http-api.ts';
 import { counterOn, registerOn } from '../versioned-store.ts';
 import { configMapStore, KUBERNETES, Objects, TOKEN } from './api.ts';
 import { lockClient } from './leases.ts';
+import { known } from './known.ts';
 
 const versions = condaVersions('kubernetes-server', '1.34.3', { program: 'kube-apiserver', needsEtcd: true });
 const ask = askerOf(KUBERNETES);
@@ -20,9 +22,11 @@ const SIGNING_KEY = generateKeyPairSync('ec', { namedCurve: 'P-256' }).privateKe
 
 export default defineSystem({
   name: 'kubernetes',
+  known,
   about: 'the Kubernetes control plane, with an API server and an etcd member on each node and no kubelets',
   rate: 50,
   readySeconds: 120,
+  failStops: RESOURCE_FAILURES,
   ports: { api: 6443, ...ETCD_PORTS },
   options: {
     reads: {

@@ -1,4 +1,5 @@
 import { defineSystem, type Member, type Node, type SystemContext } from 'labrys';
+import { OF_MONGODB } from '../fail-stops.ts';
 import { clients, COLLECTIONS } from './clients.ts';
 import { commandOnce, DATABASE, type Document, helloOf, withClient, expectedErrors } from './connection.ts';
 import { forms } from './forms.ts';
@@ -47,6 +48,7 @@ export const sharded = defineSystem({
   // A sharded cluster may be unable to accept writes even when a majority of its nodes is up.
   limits: { silence: 'any' },
   readySeconds: 60,
+  failStops: OF_MONGODB,
   ports: { client: 27017 },
   options: { ...options, ballast: { ...ballast, variations: ['0', '2000'] } },
   packages,

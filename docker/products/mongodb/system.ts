@@ -1,4 +1,5 @@
 import { defineSystem, type Leader, type Node, type SystemContext, UsageError } from 'labrys';
+import { OF_MONGODB } from '../fail-stops.ts';
 import { tokensOption } from '../session-tokens.ts';
 import { clients } from './clients.ts';
 import { FIRST_FOLDER, SET } from './config.ts';
@@ -34,6 +35,7 @@ export default defineSystem({
   name: 'mongodb',
   about: 'a MongoDB replica set: a primary and secondaries, with automatic failover',
   readySeconds: 60,
+  failStops: OF_MONGODB,
   ports: { client: 27017 },
   options: {
     ...options,

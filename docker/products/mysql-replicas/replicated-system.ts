@@ -7,6 +7,7 @@ import {
   type System,
   type SystemOption,
 } from 'labrys';
+import { OF_MYSQL } from '../fail-stops.ts';
 import { eventually, leadersAmong } from '../http-api.ts';
 import { connectTo, type MysqlProduct, queryOnce } from '../mysql-session.ts';
 import { sessionsClient, tokensOption } from '../session-tokens.ts';
@@ -44,6 +45,7 @@ export const replicatedSystem = <Token>({
     ...product,
     rate: 100,
     readySeconds: 180,
+    failStops: OF_MYSQL,
     ports: { sql: 3306 },
     options: { tokens: tokensOption, version },
     packages: () => ['mysql2@3'],

@@ -1,4 +1,5 @@
 import { defineSystem, type Node, type SystemContext } from 'labrys';
+import { OF_MYSQL } from '../fail-stops.ts';
 import { randomStatementsOption } from '../random-commands.ts';
 import { eventually, leadersAmong } from '../http-api.ts';
 import { adminOf } from '../mysql-admin.ts';
@@ -7,6 +8,7 @@ import { schemaOptions, variedSchema, verifierOf } from '../mysql-schema.ts';
 import { connectTo, queryOnce } from '../mysql-session.ts';
 import { ADMIN, clients, SCHEMA } from './clients.ts';
 import { commandsOf, filesOf, versions } from './start.ts';
+import { known } from './known.ts';
 
 /**
  * The timeout for `START GROUP_REPLICATION`, which does not return until the server has joined the group or given up.
@@ -15,11 +17,13 @@ const REPAIR_MS = 90_000;
 
 export default defineSystem({
   name: 'mysql',
+  known,
   about: 'MySQL with Group Replication: the group certifies each transaction, and conflicts abort',
   rate: 100,
   readySeconds: 180,
   electionSeconds: 15,
   needsMajority: true,
+  failStops: OF_MYSQL,
   ports: { sql: 3306, group: 33061 },
   options: {
     consistency: {

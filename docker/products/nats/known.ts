@@ -73,7 +73,7 @@ export const known: readonly KnownProblem[] = [
     when: {
       versions: ['2.9.10', '2.10.27'],
       after: ['leader change'],
-      message: ['disagree about the stream'],
+      message: ['disagree about the stream', 'disagree about the contents of the stream'],
     },
   },
   {

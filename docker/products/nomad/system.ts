@@ -1,4 +1,5 @@
 import { defineSystem, type Member, type Node, parseAddress, type SystemContext } from 'labrys';
+import { OF_HASHICORP_RAFT } from '../fail-stops.ts';
 import { condaVersions } from '../conda-versions.ts';
 import { askerOf, eventually, leadersAmong } from '../http-api.ts';
 import { NOMAD } from './api.ts';
@@ -12,6 +13,7 @@ export default defineSystem({
   about: 'Nomad servers, with Raft-replicated variables and their locks',
   rate: 100,
   readySeconds: 60,
+  failStops: OF_HASHICORP_RAFT,
   ports: { http: 4646, rpc: 4647, gossip: 4648 },
   options: {
     reads: {

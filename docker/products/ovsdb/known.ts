@@ -14,7 +14,7 @@ export const known: readonly KnownProblem[] = [
     when: { during: ['leader change'] },
   },
   {
-    signature: ['*/recovery', '*/no verdict/recovery', '*/no verdict/could not run'],
+    signature: ['*/crash', '*/recovery', '*/no verdict/recovery', '*/no verdict/could not run'],
     reason: 'After failed writes, a server can have a gap in its Raft log, and never starts again.',
     issue: 'docker/products/ovsdb/README.md#a-server-rejects-its-log-after-failed-writes',
     when: {

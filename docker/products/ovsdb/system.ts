@@ -1,4 +1,5 @@
 import { type SystemContext, deadline, defineSystem, type Leader, type Node } from 'labrys';
+import { RESOURCE_FAILURES } from '../fail-stops.ts';
 import { debianVersions } from '../debian-image.ts';
 import { clients } from './clients.ts';
 import { OvsdbConnection, type Result } from './connection.ts';
@@ -23,6 +24,7 @@ export default defineSystem({
   known,
   // The leader rejects a follower's transaction if the log has grown in the meantime, so a heavier load starves followers.
   rate: 100,
+  failStops: RESOURCE_FAILURES,
   ports: { db: 6640, raft: 6644 },
   options: {
     reads: {

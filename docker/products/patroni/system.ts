@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { type SystemContext, deadline, defineSystem, type Member, type Node, type Settings } from 'labrys';
+import { RESOURCE_FAILURES } from '../fail-stops.ts';
 import { debianVersions } from '../debian-image.ts';
 import { CONFIG, configOf as etcdConfigOf, peerOf } from '../etcd/config.ts';
 import { eventually } from '../http-api.ts';
@@ -9,6 +10,7 @@ import postgresql from '../postgresql/system.ts';
 import { watchClientOf } from '../postgresql/watch.ts';
 import { variedOptions } from '../postgresql/variations.ts';
 import { runAs } from '../run-as.ts';
+import { known } from './known.ts';
 
 /**
  * The timeout for queries about a node's state. It is short so that a paused or partitioned node does not delay the
@@ -33,10 +35,12 @@ const versions = debianVersions('postgresql', join(import.meta.dirname, '../post
 
 export default defineSystem({
   name: 'patroni',
+  known,
   about: 'PostgreSQL with automatic failover by Patroni, from Debian’s packages',
   readySeconds: 90,
   // After the primary disappears, its leader lock lasts another 6 s, or 20 s with Patroni 4.
   electionSeconds: 30,
+  failStops: RESOURCE_FAILURES,
   ports: { sql: 5432, rest: 8008, client: 2379, peer: 2380 },
   options: {
     ...options,

@@ -2,12 +2,7 @@ import type { KnownProblem } from 'labrys';
 
 export const known: readonly KnownProblem[] = [
   {
-    signature: [
-      '*/recovery',
-      '*/no verdict/recovery',
-      '*/no verdict/could not run',
-      '*/no verdict/unexpected crashes',
-    ],
+    signature: ['*/recovery', '*/no verdict/recovery', '*/no verdict/could not run', '*/crash'],
     reason:
       'A node does not sync its feature flags, so it fails to start after a power failure soon after its first start.',
     issue: 'docs/bugs-found.md#new',

@@ -1,5 +1,6 @@
 import { clientsOn, defineSystem, type Member, type Node } from 'labrys';
 import queue from 'labrys/workloads/queue';
+import { RESOURCE_FAILURES } from '../fail-stops.ts';
 import { debianVersions } from '../debian-image.ts';
 import { connectTo, Queues } from './connection.ts';
 import { known } from './known.ts';
@@ -36,6 +37,7 @@ export default defineSystem({
   known,
   // Each node needs 7 s of CPU time to start, and the nodes join one after another.
   readySeconds: 240,
+  failStops: RESOURCE_FAILURES,
   ports: { amqp: 5672, erlang: 25672 },
   options: {
     confirms: {

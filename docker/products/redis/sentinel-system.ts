@@ -1,4 +1,5 @@
 import { type Leader, type SystemContext, defineSystem, type Node, type System } from 'labrys';
+import { RESOURCE_FAILURES } from '../fail-stops.ts';
 import type { CondaVersions } from '../conda-versions.ts';
 import { keyBallastOption } from '../key-ballast.ts';
 import { tokensOption } from '../session-tokens.ts';
@@ -29,6 +30,7 @@ export const sentinelSystem = (
     readySeconds: 60,
     // A Sentinel begins a failover after 2 s, and then needs time to inform the other Sentinels.
     electionSeconds: 10,
+    failStops: RESOURCE_FAILURES,
     ports: { redis: 6379, sentinel: 26379 },
     options: {
       ...replicationOptions,

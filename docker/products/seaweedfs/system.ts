@@ -56,6 +56,8 @@ export default defineSystem({
       async (node) =>
         (await askMaster<{ IsLeader?: true }>(node, context, '/cluster/status')).IsLeader ?? false,
     ),
+  // By default, a volume server does not sync its volumes.
+  intolerantOf: ['disk'],
   clients: s3Clients(SEAWEEDFS),
   workloads: { register: { workload: 'register', with: { cas: '0' } } },
 });

@@ -1,5 +1,6 @@
 import { clientsOn, defineSystem, type Member, type Node, type Settings, type SystemContext } from 'labrys';
 import set from 'labrys/workloads/set';
+import { OF_HASHICORP_RAFT } from '../fail-stops.ts';
 import { condaVersions } from '../conda-versions.ts';
 import { askerOf, eventually, leadersAmong } from '../http-api.ts';
 import { counterOn, registerOn } from '../versioned-store.ts';
@@ -28,6 +29,7 @@ export default defineSystem({
   rate: 50,
   readySeconds: 90,
   electionSeconds: 15,
+  failStops: OF_HASHICORP_RAFT,
   ports: { http: 8200, cluster: 8201 },
   options: {
     reads: {

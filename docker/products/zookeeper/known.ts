@@ -34,4 +34,14 @@ export const known: readonly KnownProblem[] = [
     issue: 'https://www.usenix.org/conference/osdi14/technical-sessions/presentation/pillai',
     when: { after: ['lost-names'] },
   },
+  {
+    signature: ['*/crash', '*/recovery', '*/no verdict/recovery', '*/no verdict/could not run'],
+    reason:
+      'A server does not sync its snapshots, so it may never start again after a power failure soon after its first start.',
+    issue: 'docs/bugs-found.md#new',
+    when: {
+      after: ['power-failure', 'torn-writes', 'lost-names'],
+      message: ['No snapshot found', 'Unable to load database on disk'],
+    },
+  },
 ];

@@ -1,0 +1,20 @@
+/** The messages of the operating system for a disk that fails, and for a resource that has run out. */
+export const RESOURCE_FAILURES: readonly RegExp[] = [
+  /no space left on device|input\/output error|cannot allocate memory|out of memory|too many open files/i,
+  /\b(enospc|eio|enomem|emfile)\b/i,
+];
+
+/** HashiCorp's Raft library panics if it cannot save its term, its vote or its log. */
+export const OF_HASHICORP_RAFT: readonly RegExp[] = [
+  ...RESOURCE_FAILURES,
+  /^panic: failed to (save|store|persist)/,
+];
+
+/** InnoDB aborts if it cannot write or sync a file, and so does MySQL if it cannot write its binary log. */
+export const OF_MYSQL: readonly RegExp[] = [
+  ...RESOURCE_FAILURES,
+  /fsync|fdatasync|binlog_error_action|operating system error|os_file|log file/i,
+];
+
+/** MongoDB ends with a fatal assertion if its storage engine fails. A failed invariant would be a bug. */
+export const OF_MONGODB: readonly RegExp[] = [...RESOURCE_FAILURES, /^Fatal assertion/];

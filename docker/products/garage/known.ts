@@ -1,0 +1,26 @@
+import type { KnownProblem } from 'labrys';
+
+export const known: readonly KnownProblem[] = [
+  {
+    signature: [
+      '*/recovery',
+      '*/no verdict/recovery',
+      '*/no verdict/could not run',
+      '*/no verdict/errors that no fault explains',
+    ],
+    reason: 'After a temporary disk error, a node can fail every request until it is restarted.',
+    issue: 'docker/products/garage/README.md#behavior-to-be-aware-of',
+    when: { after: ['disk-error', 'disk-full'], message: ['MDB_PANIC'] },
+  },
+  {
+    signature: [
+      '*/recovery',
+      '*/no verdict/recovery',
+      '*/no verdict/could not run',
+      '*/no verdict/errors that no fault explains',
+    ],
+    reason: 'A node does not sync the cluster layout, so a power failure of all nodes can erase it.',
+    issue: 'findings/garage-forgotten-layout.sh',
+    when: { after: ['power-failure', 'torn-writes', 'lost-names'], message: ['Layout not ready'] },
+  },
+];

@@ -1,0 +1,10 @@
+import type { KnownProblem } from 'labrys';
+
+export const known: readonly KnownProblem[] = [
+  {
+    signature: ['register/linearizable/stale read', 'set/set-full/stale'],
+    reason: 'With etcd 3.5.16 or older, a member that has been paused can return stale data.',
+    issue: 'https://github.com/etcd-io/etcd/issues/20418',
+    when: { during: ['pause', 'stutter', 'zombie-leader'] },
+  },
+];

@@ -1,0 +1,25 @@
+import type { KnownProblem } from 'labrys';
+
+export const known: readonly KnownProblem[] = [
+  {
+    signature: [
+      'register/linearizable/stale read',
+      'set/set-full/stale',
+      'list-append/*/G-single-item-realtime',
+    ],
+    reason: 'A restarted server returns stale data until it has rejoined its group.',
+    issue: 'findings/mysql-reads-before-joining.sh',
+    when: {
+      options: { fence: ['no'] },
+      during: [
+        'kill',
+        'restart',
+        'rolling-restart',
+        'crash-loop',
+        'power-failure',
+        'torn-writes',
+        'lost-names',
+      ],
+    },
+  },
+];

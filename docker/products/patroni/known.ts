@@ -1,0 +1,26 @@
+import type { KnownProblem } from 'labrys';
+
+export const known: readonly KnownProblem[] = [
+  {
+    signature: [
+      'register/linearizable/stale read',
+      'set/set-full/stale',
+      'list-append/*/G-single-item-realtime',
+      'list-append/*/G-single-item-process',
+    ],
+    reason:
+      'Without a watchdog, a primary that has been replaced serves stale reads until Patroni shuts it down.',
+    issue: 'https://patroni.readthedocs.io/en/latest/watchdog.html',
+    when: { during: ['leader change'] },
+  },
+  {
+    signature: [
+      ...['missed write', 'overwritten value', 'conflicting orders'].map((kind) => `sessions/causal/${kind}`),
+      'sessions/convergence/lost',
+    ],
+    reason:
+      'A new primary advances past the log position of a session even if a failover has lost that session’s write.',
+    issue: 'docs/reference/session-guarantees.md',
+    when: { during: ['leader change'], options: { replication: ['asynchronous'] } },
+  },
+];
