@@ -76,27 +76,31 @@ test('a swarm goes on after a known violation and succeeds, but fails for a plan
   expect((await store.test('forget,lose', SWARM)).code).toBe(1);
 }, 120_000);
 
-test('the configuration can acknowledge an undecided test with the signature that a night prints', async () => {
-  using folder = scratch();
-  const store = storeWith(folder.path, []);
-  const first = await store.nightly('damage', '--time 5s');
-  expect(first.code).toBe(2);
-  const signature = [...first.stdout.matchAll(/^ {2}signature +(.*)$/gm)].map(([, one]) => one);
-  const config = join(folder.path, 'labrys.config.mjs');
-  const withEntry = (until: string) => {
-    writeFileSync(
-      config,
-      `export default ${JSON.stringify({ known: [{ signature, reason: 'Some keys fail.', until }] })};`,
-    );
-    return store.nightly('damage', '--time 5s', '--config', config);
-  };
-  const known = await withEntry('9999-12-31');
-  expect([known.code, known.stdout]).toEqual([0, expect.stringContaining('1 test with known problems')]);
-  expect(store.read('index.html')).toContain('now known');
-  await withEntry('9999-12-31');
-  expect(store.read('index.html')).not.toContain('id="changed"');
-  expect((await withEntry('2020-01-01')).code).toBe(2);
-}, 120_000);
+test(
+  'the configuration can acknowledge an undecided test with the signature that a night prints',
+  { tags: 'exhaustive', timeout: 120_000 },
+  async () => {
+    using folder = scratch();
+    const store = storeWith(folder.path, []);
+    const first = await store.nightly('damage', '--time 5s');
+    expect(first.code).toBe(2);
+    const signature = [...first.stdout.matchAll(/^ {2}signature +(.*)$/gm)].map(([, one]) => one);
+    const config = join(folder.path, 'labrys.config.mjs');
+    const withEntry = (until: string) => {
+      writeFileSync(
+        config,
+        `export default ${JSON.stringify({ known: [{ signature, reason: 'Some keys fail.', until }] })};`,
+      );
+      return store.nightly('damage', '--time 5s', '--config', config);
+    };
+    const known = await withEntry('9999-12-31');
+    expect([known.code, known.stdout]).toEqual([0, expect.stringContaining('1 test with known problems')]);
+    expect(store.read('index.html')).toContain('now known');
+    await withEntry('9999-12-31');
+    expect(store.read('index.html')).not.toContain('id="changed"');
+    expect((await withEntry('2020-01-01')).code).toBe(2);
+  },
+);
 
 test.each<readonly [Partial<KnownProblem>, string]>([
   [{ signature: 'reference-store/set/set-full' }, 'Write "set/set-full" instead.'],

@@ -43,7 +43,7 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'secrets stay out of the resu
     expect(JSON.parse((await labrys('check', run, '--json')).stdout)).toMatchObject({ verdict });
   });
 
-  test('of a nightly run, and out of its notifications', async () => {
+  test('of a nightly run, and out of its notifications', { tags: 'exhaustive' }, async () => {
     using folder = scratch();
     const results = join(folder.path, 'results');
     const tests = ['forget', 'crash'].map((mistake) => `${SYSTEM.join(' ')} --option mistake=${mistake}`);
