@@ -1,4 +1,5 @@
 /** Generates docs/reference/catalog.md from the expectations, which catalog.slow.test.ts compares with real runs. */
+import { crashesSection } from '../crashes/page.ts';
 import {
   cellsOf,
   expectedOf,
@@ -171,6 +172,8 @@ ${bullets(VARIANTS, (name) => `In the store variant ${name},`)}
 ${troublesSection()}
 
 ${applicationsSection()}
+
+${crashesSection()}
 
 ## Known gaps
 

@@ -1,9 +1,10 @@
 /** `npm run docs` writes the reference pages that are generated from the code. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { allFaults } from '../../harness/plan/fault-support.ts';
 import { allRuntimes } from '../../harness/plan/select-runtime.ts';
 import { catalogPage } from '../catalog/page.ts';
+import { withCrashTable } from '../crashes/page.ts';
 import { errorsPage, measured as errorRuns } from './errors-page.ts';
 import { measured, page } from './faults-page.ts';
 import { jobQueuesPage, recordedQueueRuns } from './job-queues-page.ts';
@@ -15,6 +16,9 @@ import { swarmsPage } from './swarms-page.ts';
 
 const pages = {
   'catalog.md': catalogPage(),
+  'crashes.md': withCrashTable(
+    readFileSync(join(import.meta.dirname, '../../docs/reference/crashes.md'), 'utf8'),
+  ),
   'faults.md': page(await allFaults(), await allRuntimes(), measured),
   'errors.md': errorsPage(errorRuns),
   'job-queues.md': jobQueuesPage(recordedQueueRuns()),

@@ -1,0 +1,97 @@
+import { readFileSync } from 'node:fs';
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { causeOf, constantPartOf } from '../../harness/support/crash-cause.ts';
+import { framesOfDebugger, ownFrame, reportsIn } from '../../harness/support/crash-report.ts';
+import { withCrashTable } from './page.ts';
+import { causeIn, recorded } from './recorded.ts';
+
+const rows = recorded().map((row) => ({ ...row, cause: causeIn(row) }));
+/** The failures whose output names no function. Labrys needs a core dump for them. */
+const WITHOUT_STACK = /^(C, glibc (?!assert)|C\+\+.* (range|throw)$|(Go|Python) exit$)/;
+
+test.for(rows)('$toolchain: $about', ({ toolchain, failure, code, cause }) => {
+  const isHandled = ['logged', 'broken'].includes(failure) || (toolchain.startsWith('Erlang') && code === 0);
+  expect(cause === undefined).toBe(isHandled);
+  if (cause === undefined || WITHOUT_STACK.test(`${toolchain} ${failure}`)) return;
+  expect(`${cause.title} ${cause.place}`).toMatch(/append|crash\.c:\d+$/i);
+  if (failure !== 'handler') expect(cause.place).toMatch(/crash\.\w+:\d+/i);
+});
+
+test('a title stays the same if addresses, line numbers, values and directories change, and other lines surround it', () =>
+  fc.assert(
+    fc.property(fc.constantFrom(...rows), fc.integer({ min: 1, max: 9999 }), (row, n) => {
+      const change = (lines: readonly string[]): string[] => [
+        `listening on port ${n}`,
+        ...lines.map((line) =>
+          line
+            .replaceAll('/src/', `/build/${n}/`)
+            .replaceAll(/0x[\da-f]+/g, `0x${n.toString(16)}`)
+            .replaceAll(/(?<=[Cc]rash\.\w+:|line[ ,]|entry |term |gap at |\[|==)\d+/g, String(n)),
+        ),
+      ];
+      expect(causeIn({ ...row, stdout: change(row.stdout), stderr: change(row.stderr) })?.title).toBe(
+        row.cause?.title,
+      );
+    }),
+    { numRuns: 300 },
+  ));
+
+test('different failures of one program have different titles', () => {
+  const titles = rows
+    .filter(
+      ({ cause, failure }) =>
+        cause && !['thread', 'child', 'task', 'group', 'unfinished', 'http', 'library'].includes(failure),
+    )
+    .map(({ toolchain, cause }) => `${toolchain} ${cause?.title}`);
+  expect(new Set(titles).size).toBe(titles.length);
+  expect(rows.filter(({ cause }) => cause?.title.includes('/'))).toEqual([]);
+});
+
+test('a report is not recognized in a line that merely quotes it', () => {
+  for (const { stderr } of rows)
+    for (const quote of [
+      (line: string) => JSON.stringify({ msg: line }),
+      (line: string) => `12:00:01 INFO saw ${line}`,
+    ])
+      expect(reportsIn(stderr.map(quote)).filter(({ isCertain }) => isCertain)).toEqual([]);
+});
+
+test.each([
+  [
+    '2027-01-03 11:06:10.312 GMT [1328] PANIC:  could not write to log file 0001 at offset 8: Input/output error',
+    'PANIC: could not write to log file … at offset …: Input',
+  ],
+  ["7:M 03 Jan 2027 11:06:10.312 # ==> raft.c:512 'idx > 0' is not true", "'idx > 0' is not true in raft.c"],
+  [
+    '2027-01-03 11:06:10.312 GMT [1] LOG:  server process (PID 7) was terminated by signal 11: Segmentation fault',
+    'SIGSEGV',
+  ],
+  ['run.sh: line 3:   812 Segmentation fault      ./server', 'SIGSEGV'],
+])('%s is the report of a server or a shell', (line, title) => {
+  expect(reportsIn([line]).map((report) => causeOf({ report }).title)).toEqual([title]);
+});
+
+test('the place of a crash is below the signal handler and the functions that report it', () => {
+  const stack = (...names: string[]) =>
+    names.map((name, i) => `#${i}  ${name.startsWith('<') ? name : `0x1 in ${name} () at a.c:${i}`}`);
+  const placeIn = (...names: string[]) => ownFrame(framesOfDebugger(stack(...names)))?.name;
+  expect(placeIn('kill', 'on_signal', '<signal handler called>', '__memcpy_avx', 'append', 'main')).toBe(
+    'append',
+  );
+  expect(placeIn('truncate', 'abort_proposal', 'main')).toBe('truncate');
+  expect(placeIn('shut_down', '<signal handler called>', 'append', 'main')).toBe('shut_down');
+  expect(placeIn('raise', 'abort', 'end_report', '_serverAssert', 'append', 'main')).toBe('append');
+});
+
+test.each([
+  ['2027/01/03 12:20:45 cannot open /data/n1/wal-7: gone', 'cannot open …: gone'],
+  ['Jan  3 12:20:45 [error] n3 has term 7, not "x"', 'has term …, not'],
+])('the constant part of %s is %s', (message, expected) => {
+  expect(constantPartOf(message)).toBe(expected);
+});
+
+test('the table of languages is up to date; `npm run docs` writes it', () => {
+  const page = readFileSync(new URL('../../docs/reference/crashes.md', import.meta.url), 'utf8');
+  expect(page).toBe(withCrashTable(page));
+});
