@@ -1,6 +1,6 @@
 /** Reads the stacks from the core dumps of a node's processes. */
-import { constants } from 'node:os';
 import { text } from 'node:stream/consumers';
+import { signalName } from '../support/signal-name.ts';
 import type { CoreDump, CoreDumps } from '../runtime.ts';
 import { settledWithin } from './docker/engine/request-timeout.ts';
 import { decode, encode } from './processes.ts';
@@ -47,11 +47,10 @@ export async function allowCoreDumps(
     const dumps = [];
     for (let i = 0; i + 2 < words.length; i += 3) {
       const [path = '', number, program = ''] = words.slice(i);
-      const [signal] = Object.entries(constants.signals).find(([, one]) => one === Number(number)) ?? [];
       const stack = await stackOf(decode(program).toString(), decode(path).toString()).catch(() => undefined);
       // A dump is large, and contains every secret that the process knew.
       await agent.request('remove-core', pid, path);
-      dumps.push({ signal, stack });
+      dumps.push({ signal: signalName(Number(number)), stack });
     }
     return dumps;
   };

@@ -1,7 +1,7 @@
-import { constants } from 'node:os';
 import { posix } from 'node:path';
 import { buffer } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { signalName } from '../support/signal-name.ts';
 import { AgentRefusal, type Agent } from '../agent/agent.ts';
 import { ProcessClocks } from '../agent/clocks/process-clocks.ts';
 import { NODE_FOLDER } from '../agent/disk/node-disk.ts';
@@ -255,7 +255,7 @@ export class SandboxedNode extends AnyNode<SandboxedNodeRequest> implements Node
     const ending = await this.#ending();
     if (ending === undefined) return undefined;
     const [how, value] = ending;
-    const [signal] = Object.entries(constants.signals).find(([, number]) => number === Number(value)) ?? [];
+    const signal = signalName(Number(value));
     return how === 'signal' ? { code: undefined, signal } : { code: Number(value), signal: undefined };
   }
 

@@ -1,6 +1,6 @@
 import { readFileSync, statSync } from 'node:fs';
-import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { signalName } from '../support/signal-name.ts';
 import type { Agent } from '../agent/agent.ts';
 import type { ExitStatus } from '../runtime.ts';
 
@@ -119,6 +119,6 @@ export async function poll<T>(check: () => Promise<T>, ms = 10_000, intervalMs =
 
 /** Interprets the exit code of a container. Engines report termination by a signal as 128 plus the signal's number. */
 export function statusOfContainer(code: number | undefined): ExitStatus {
-  const [signal] = Object.entries(constants.signals).find(([, number]) => number + 128 === code) ?? [];
+  const signal = code === undefined ? undefined : signalName(code - 128);
   return { code: signal === undefined ? code : undefined, signal };
 }

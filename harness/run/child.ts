@@ -6,8 +6,8 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import type { Server } from 'node:net';
-import { constants } from 'node:os';
 import { fileURLToPath } from 'node:url';
+import { signalName } from '../support/signal-name.ts';
 import { createBirpc, type BirpcReturn } from 'birpc';
 import { EnvironmentError, type LabrysError, UsageError } from '../errors.ts';
 import { runInstaller } from '../plan/install-version.ts';
@@ -136,8 +136,7 @@ const errorOf = ({ message, hint, isUsageError }: Failure): Error =>
   new (isUsageError ? UsageError : EnvironmentError)(message, { hint });
 
 function howEnded(code: number | null, signal: string | null): string {
-  const killedBy =
-    signal ?? Object.entries(constants.signals).find(([, number]) => code === 128 + number)?.[0];
+  const killedBy = signal ?? signalName((code ?? 0) - 128);
   if (killedBy === undefined) return `terminated with exit code ${code}`;
   return `was killed by ${killedBy}${killedBy === 'SIGKILL' ? ', perhaps because the machine ran out of memory,' : ''}`;
 }
