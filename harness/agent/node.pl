@@ -207,6 +207,29 @@ sub in_root_of {
     return $result;
 }
 
+# Works like `in_root_of`, but returns a task, so that the agent can serve other requests while a disk is slow or hangs.
+use constant BACKGROUND_SECONDS => 2;
+sub in_background {
+    my ($pid, $act) = @_;
+    require POSIX;
+    my $child = open(my $output, '-|') // die "fork: $!\n";
+    if ($child == 0) {
+        my ($root, $own) = map { join ' ', (stat $_)[0, 1] } "/proc/$pid/root/", '/';
+        syswrite STDOUT, eval { $root eq $own or chroot "/proc/$pid/root" or die "chroot: $!\n"; '=' . $act->() } // "!$@";
+        POSIX::_exit(0);
+    }
+    my $end = main::now() + BACKGROUND_SECONDS;
+    return { poll => sub {
+        $_[0]{due} = main::now() + 0.005;
+        kill KILL => $child if main::now() > $end;
+        vec(my $ready = '', fileno $output, 1) = 1;
+        return unless select($ready, undef, undef, 0) > 0;
+        my $result = read_all($output);
+        $result =~ s/^=// or die $result =~ s/^!//r || "it took too long\n";
+        return $result;
+    } };
+}
+
 # Runs an nft script in each of the given namespaces. All scripts are started before any is waited for, so that the
 # links are blocked at almost the same time.
 sub filter {

@@ -12,7 +12,7 @@ use strict;
 use warnings;
 use POSIX ();
 
-use constant { LIMIT_BYTES => 256 << 20, LIMIT_SECONDS => 2, RLIMIT_CORE => 4 };
+use constant { LIMIT_BYTES => 256 << 20, RLIMIT_CORE => 4 };
 use constant { ET_CORE => 4, PT_NOTE => 4, NT_PRSTATUS => 1, NT_FILE => 0x46494c45 };
 my $PRLIMIT = (POSIX::uname())[4] eq 'x86_64' ? 302 : 261;
 
@@ -33,31 +33,10 @@ sub allow {
     return encode($pattern);
 }
 
-# Runs `act` in a child process under the root directory of PID, because the node's disk may be slow or hang.
-sub in_background {
-    my ($pid, $act) = @_;
-    my $child = open(my $output, '-|') // die "fork: $!\n";
-    if ($child == 0) {
-        my ($root, $own) = map { join ' ', (stat $_)[0, 1] } "/proc/$pid/root/", '/';
-        syswrite STDOUT, eval { $root eq $own or chroot "/proc/$pid/root" or die "chroot: $!\n"; '=' . $act->() } // "!$@";
-        POSIX::_exit(0);
-    }
-    my $end = main::now() + LIMIT_SECONDS;
-    return { poll => sub {
-        $_[0]{due} = main::now() + 0.005;
-        kill KILL => $child if main::now() > $end;
-        vec(my $ready = '', fileno $output, 1) = 1;
-        return unless select($ready, undef, undef, 0) > 0;
-        my $result = Node::read_all($output);
-        $result =~ s/^=// or die $result =~ s/^!//r || "it took too long\n";
-        return $result;
-    } };
-}
-
 sub cores {
     my ($pid, $folder) = ($_[0], Node::decode($_[1]));
     my $prefix = pattern() =~ s/%.*//r;
-    return in_background($pid, sub {
+    return Node::in_background($pid, sub {
         my @folders = ($folder, grep { lstat && -d _ } entries($folder, ''));
         return join ' ', map { describe($_) } grep { lstat && -f _ } map { entries($_, $prefix) } @folders;
     });
@@ -97,7 +76,7 @@ sub describe {
 
 sub remove {
     my ($pid, $path) = ($_[0], Node::decode($_[1]));
-    return in_background($pid, sub { unlink $path or die "$path: $!\n"; '' });
+    return Node::in_background($pid, sub { unlink $path or die "$path: $!\n"; '' });
 }
 
 return { 'allow-cores' => \&allow, cores => \&cores, 'remove-core' => \&remove };
