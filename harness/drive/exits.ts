@@ -2,7 +2,7 @@
 import type { AnnotationArguments } from '../record/annotations.ts';
 import { ignoringFullDisk } from '../record/full-disk.ts';
 import type { Recorder } from '../record/recorder.ts';
-import type { Cluster, CoreDump, ExitStatus, Node, Release } from '../runtime.ts';
+import type { Cluster, ExitStatus, Node, Release, SignaledProcess } from '../runtime.ts';
 import { causeOf, fatalSignalOf } from '../support/crash-cause.ts';
 import { decisiveOf } from '../support/crash-report.ts';
 import { excerptOf, exitDescription, lastOutputLines, printableLine } from '../support/last-output.ts';
@@ -16,8 +16,6 @@ import { withTimeout } from './timeout.ts';
 const STATE_TIMEOUT_MS = 2000;
 /** How long an engine or Kubernetes may take to say whether a node has restarted, and how it exited. */
 const STATUS_TIMEOUT_MS = 10_000;
-/** How often a node that is running is searched for the core dumps of its child processes, in nanoseconds. */
-const CORES_NS = 5e9;
 /** How long a program may take to exit after it has reported a failure. MongoDB has taken 29 s to print its stack. */
 const DYING_NS = 30e9;
 /** A node may still reach a failpoint this long after Labrys has begun to disarm it, in nanoseconds. */
@@ -37,6 +35,8 @@ export interface Crash extends ProcessFailure {
   readonly isRunning: boolean;
   /** True if the node had not become ready since Labrys started it. */
   readonly isStarting: boolean;
+  /** The signal that has ended a child process, if that is known. */
+  readonly signal: string | undefined;
   readonly whyNoStack: string | undefined;
 }
 
@@ -93,7 +93,6 @@ class Watch {
   hasCrashed = false;
   /** The restarts that the driver has dismissed, although a fatal signal caused them. */
   readonly fatalRestarts: ExitStatus[] = [];
-  coresAt = 0;
   examined: Promise<void> = Promise.resolve();
 
   constructor(node: Node) {
@@ -214,7 +213,7 @@ export class NodeExits implements Disposable {
     const { stop, install, takeRestart } = own;
     return {
       // If the node had already crashed, a power failure would destroy its core dump, so that is read at once.
-      kill: () => (send('kill'), node.coreDumps ? own.kill().then(examine) : own.kill()),
+      kill: () => (send('kill'), node.signaled ? own.kill().then(examine) : own.kill()),
       start,
       ...(takeRestart && {
         async takeRestart() {
@@ -292,27 +291,19 @@ export class NodeExits implements Disposable {
     );
   }
 
-  async #takeCores(watch: Watch): Promise<CoreDump[]> {
-    watch.coresAt = this.#request.time.now();
-    const cores = (await watch.node.coreDumps?.take().catch(() => [])) ?? [];
-    // A process also dumps core if it is told to quit.
-    return cores.filter(({ signal }) => fatalSignalOf({ signal }));
-  }
-
   /** Adds the failures of a node that is still running. */
   async #addReports(watch: Watch, isLast: boolean): Promise<void> {
     const { time } = this.#request;
     const reports = [...watch.output.whileRunning(time.now(), isLast)];
-    const isDue = isLast || reports.length > 0 || time.now() >= watch.coresAt + CORES_NS;
-    const cores = watch.node.coreDumps && isDue ? await this.#takeCores(watch) : [];
-    if (cores.length > 0) reports.push(...watch.output.whileRunning(time.now(), true));
-    for (const report of reports) this.#addReport(watch, report, cores.shift());
-    for (const core of cores) this.#addReport(watch, undefined, core);
+    const ended = watch.node.signaled ? await signaledIn(watch.node, isLast || reports.length > 0) : [];
+    if (ended.length > 0) reports.push(...watch.output.whileRunning(time.now(), true));
+    for (const report of reports) this.#addReport(watch, report, ended.shift());
+    for (const signaled of ended) this.#addReport(watch, undefined, signaled);
   }
 
-  #addReport(watch: Watch, report: QuotedReport | undefined, core?: CoreDump): void {
+  #addReport(watch: Watch, report: QuotedReport | undefined, signaled?: SignaledProcess): void {
     const { life } = watch;
-    const failure = this.#failureOf(watch, { report, core });
+    const failure = this.#failureOf(watch, { report, signaled });
     if (isPartOf(life.reported, failure, report)) return;
     // The threads of a node that is shutting down may well lose what they depend on.
     if (failure.kind === 'stop' && life.sent === 'stop') return;
@@ -327,14 +318,14 @@ export class NodeExits implements Disposable {
     const ending = isAsTold(life, status) ? undefined : await endingOf(node, this.#request);
     const { reports, lines } = watch.output.afterExit(this.#request.time.now());
     const report = ending && decisiveOf(reports);
-    const [core] = node.coreDumps && ending ? await this.#takeCores(watch) : [];
+    const [signaled] = node.signaled && ending ? await signaledIn(node, true) : [];
     life.isOver = true;
     // If the node has crashed, the other failures may be results of the first one, but a race is a finding of its own.
     for (const other of reports)
       if (other.isCertain && other !== report && (!ending || other.goesOn)) this.#addReport(watch, other);
     if (ending === undefined) return;
     const exit = { status, lines: node.readOutput ? lines : ending.lastLines };
-    const failure = this.#failureOf(watch, { report, core, exit });
+    const failure = this.#failureOf(watch, { report, signaled, exit });
     if (failure.isStarting) watch.failedStarts++;
     const isArmed = failure.kind !== 'memory' && failure.time < (life.armedUntil ?? 0);
     // Whatever has interrupted Labrys, such as a shutdown of the machine, may have told the node to stop too.
@@ -348,12 +339,12 @@ export class NodeExits implements Disposable {
     { node, life, isChangingMembership }: Watch,
     facts: {
       readonly report: QuotedReport | undefined;
-      readonly core: CoreDump | undefined;
+      readonly signaled: SignaledProcess | undefined;
       readonly exit?: { readonly status: ExitStatus | undefined; readonly lines: readonly string[] };
     },
   ): Crash {
-    const { report, core, exit } = facts;
-    const cause = causeOf({ report, core, ...exit });
+    const { report, signaled, exit } = facts;
+    const cause = causeOf({ report, signaled, ...exit });
     const isStarting = life.readyAt === undefined;
     const areOthersUp = this.#watches
       .values()
@@ -363,13 +354,15 @@ export class NodeExits implements Disposable {
           (!other.life.isOver && !other.life.sent && (other.life.readyAt ?? Infinity) <= life.since),
       );
     const printed = report?.lines.map(printableLine) ?? excerptOf(exit?.lines ?? []);
-    const stack = (report?.frames.length ?? 0) > 1 ? [] : (core?.stack ?? []).map(printableLine);
-    const isNative = fatalSignalOf(exit?.status ?? { signal: core?.signal ?? report?.message }) !== undefined;
+    const stack = (report?.frames.length ?? 0) > 1 ? [] : (signaled?.stack ?? []).map(printableLine);
+    const isNative =
+      fatalSignalOf(exit?.status ?? { signal: signaled?.signal ?? report?.message }) !== undefined;
     return {
       ...cause,
       node: node.name,
       time: this.#request.time.now(),
       exitStatus: exit?.status,
+      signal: signaled?.signal,
       isRunning: exit === undefined,
       isStarting,
       release: isStarting ? life.release : undefined,
@@ -377,7 +370,7 @@ export class NodeExits implements Disposable {
       wasHindered: isStarting && !(areOthersUp && this.#request.faults().hasLeftAlone(node.name, life.since)),
       lastLines:
         stack.length > 0 ? [...printed.slice(report ? 0 : -8, report ? 8 : undefined), ...stack] : printed,
-      whyNoStack: isNative && cause.place === undefined ? whyNoStack(node, core) : undefined,
+      whyNoStack: isNative && cause.place === undefined ? whyNoStack(node, signaled) : undefined,
     };
   }
 
@@ -423,7 +416,7 @@ export class NodeExits implements Disposable {
     this.crashes.push(failure);
     const watch = this.#watches.get(node) as Watch;
     const what = isRunning
-      ? `a process or thread of ${node} failed`
+      ? `a process or thread of ${node} failed${exitDescription({ signal: failure.signal })}`
       : `${node} crashed${exitDescription(exitStatus)}${isStarting ? ` while it was starting${release ? ` with the ${release} version` : ''}` : ''}`;
     log({ node, message: 'crashed unexpectedly', ...exitStatus, lastLines });
     this.#annotate('crash', what, {
@@ -454,6 +447,10 @@ export class NodeExits implements Disposable {
   }
 }
 
+const signaledIn = async ({ signaled }: Node, isThorough: boolean): Promise<SignaledProcess[]> => [
+  ...((await signaled?.take(isThorough).catch(() => [])) ?? []),
+];
+
 const denialIn = (excuses: readonly Excuse[]): string | undefined =>
   excuses.find(({ deniesResource }) => deniesResource)?.fault;
 
@@ -473,14 +470,10 @@ function isPartOf(earlier: Crash | undefined, failure: Crash, report: QuotedRepo
 }
 
 /** Explains why a native crash has no stack, in a clause that says what to do. */
-function whyNoStack({ coreDumps }: Node, core: CoreDump | undefined): string {
-  if (coreDumps === undefined) return 'Labrys does not read core dumps of nodes of this kind';
-  if (core === undefined)
-    return (
-      coreDumps.whyMissing ??
-      'the process left no core dump in its data directory, for example because of a disk fault or `ulimit -Hc`'
-    );
-  return core.stack === undefined
+function whyNoStack(node: Node, signaled: SignaledProcess | undefined): string {
+  if (node.signaled === undefined) return 'Labrys does not read core dumps of nodes of this kind';
+  if (!signaled?.hasDump) return node.signaled.whyNoDump;
+  return signaled.stack === undefined
     ? 'gdb is needed to read the core dump. Install it on the node’s machine, or in its image'
     : 'the core dump names none of the program’s functions. Build the program with -g, and do not strip it';
 }

@@ -9,26 +9,16 @@ import { groupName } from '../agent/limits/local-groups.ts';
 import { managedGroup } from '../agent/limits/node-group.ts';
 import { agentLimits } from '../agent/limits/node-limits.ts';
 import { EnvironmentError, NodeError } from '../errors.ts';
-import type {
-  CoreDumps,
-  ExitStatus,
-  Member,
-  Node,
-  NodeDisk,
-  NodeSize,
-  NodeState,
-  Recipe,
-  Release,
-} from '../runtime.ts';
+import type { ExitStatus, Member, Node, NodeDisk, NodeSize, NodeState, Recipe, Release } from '../runtime.ts';
 import { excerptOf, SEARCHED_LINES } from '../support/last-output.ts';
 import { collectData, collectLogs, type FetchArchive } from './archive/collect.ts';
 import { assertionVariables } from '../support/assertion-variables.ts';
 import type { AssertionFiles } from './assertion-files.ts';
-import { allowCoreDumps } from './core-dumps.ts';
 import type { ProgressLog } from './docker/engine/progress.ts';
 import { outputOf } from './machine.ts';
 import { lastLinesIn, outputReader } from './output.ts';
 import { inContainer, type Sandbox } from './sandbox.ts';
+import { allowCoreDumps, WatchedProcesses } from './signaled-processes.ts';
 import { encode, poll, processesOf, readFileOf, type RunningContainer } from './processes.ts';
 
 /** How long to wait for a node's last output after it has exited. */
@@ -60,6 +50,7 @@ abstract class AnyNode<Request extends NodeRequest = NodeRequest> {
   readonly name: string;
   readonly clock: ProcessClocks;
   readonly readOutput: NonNullable<Node['readOutput']>;
+  readonly signaled: WatchedProcesses;
   protected readonly request: Request;
   protected sandbox: Sandbox;
   protected readonly agent: Agent;
@@ -71,6 +62,7 @@ abstract class AnyNode<Request extends NodeRequest = NodeRequest> {
     this.sandbox = request.sandbox;
     this.agent = machine.agent;
     this.readOutput = outputReader(request.folder);
+    this.signaled = new WatchedProcesses(machine.agent, name, this.pids);
     const log: ProgressLog = (line) => request.log({ node: name, ...line });
     this.clock = new ProcessClocks(machine.agent, this.pids, log, restarter !== undefined);
   }
@@ -215,7 +207,6 @@ export class SandboxedNode extends AnyNode<SandboxedNodeRequest> implements Node
     groupName(this.request.run, this.name, this.sandbox.container.pid),
     this.pids,
   );
-  coreDumps: CoreDumps | undefined;
   /** The recipe of the version that is currently installed. */
   #recipe = this.request.recipe;
   #assertionFolders = 0;
@@ -317,7 +308,7 @@ export class SandboxedNode extends AnyNode<SandboxedNodeRequest> implements Node
   async #use(given: Recipe, before: Recipe['files'] = {}): Promise<void> {
     this.#recipe = (await this.sandbox.prepare?.(given)) ?? given;
     const { command, env = {}, files = {} } = this.#recipe;
-    this.coreDumps = await allowCoreDumps(this.sandbox, this.member.data);
+    this.signaled.coreDumps = await allowCoreDumps(this.sandbox, this.member.data);
     // A Rust program prints no stack with a panic unless it is asked to.
     const variables = Object.entries({
       RUST_BACKTRACE: '1',

@@ -1,6 +1,6 @@
 /** Combines an exit status, a program's report and a core dump into the cause of a crash. */
 import { constants } from 'node:os';
-import type { CoreDump, ExitStatus } from '../runtime.ts';
+import type { ExitStatus, SignaledProcess } from '../runtime.ts';
 import {
   framesOfDebugger,
   functionOf,
@@ -29,7 +29,7 @@ export interface CrashCause {
 export interface CrashFacts {
   readonly status?: ExitStatus | undefined;
   readonly report?: CrashReport | undefined;
-  readonly core?: CoreDump | undefined;
+  readonly signaled?: Pick<SignaledProcess, 'signal' | 'stack'> | undefined;
   /** The last lines of output, which are used if there is no report. */
   readonly lines?: readonly string[];
 }
@@ -42,8 +42,8 @@ export const fatalSignalOf = ({ code, signal }: Partial<ExitStatus> = {}): strin
   FATAL_SIGNALS.find((name) => name === signal || code === 128 + constants.signals[name]);
 
 /** Returns the cause of a crash. The kind depends only on the signal and the report, and never on the other output. */
-export function causeOf({ status, report, core, lines = [] }: CrashFacts): CrashCause {
-  const signal = fatalSignalOf(status) ?? core?.signal;
+export function causeOf({ status, report, signaled, lines = [] }: CrashFacts): CrashCause {
+  const signal = fatalSignalOf(status) ?? signaled?.signal;
   // An uncaught C++ exception and a failed allocation end in an abort, which their reports explain.
   const kind = signal === 'SIGSEGV' ? 'memory' : (report?.kind ?? (signal ? 'assertion' : 'stop'));
   const ending =
@@ -51,7 +51,7 @@ export function causeOf({ status, report, core, lines = [] }: CrashFacts): Crash
   const message =
     report?.message ??
     (signal === 'SIGSEGV' ? undefined : finalError(lines, !signal && Boolean(status?.code)));
-  const frame = ownFrame(report?.frames ?? []) ?? ownFrame(framesOfDebugger(core?.stack ?? []));
+  const frame = ownFrame(report?.frames ?? []) ?? ownFrame(framesOfDebugger(signaled?.stack ?? []));
   const constant = report?.constant ?? (message && constantPartOf(message));
   const what = report ? constant : [ending, constant].filter(Boolean).join(': ');
   // The two accesses of a race can be reported in either order.

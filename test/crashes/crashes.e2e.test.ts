@@ -1,4 +1,5 @@
 import { globSync, readFileSync } from 'node:fs';
+import { release } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'vitest';
 import { needs } from '../../docker/products/testing/suites.ts';
@@ -7,6 +8,7 @@ import { labrys, noNamespaces, scratch, unless } from '../integration/labrys.ts'
 import { CRASH_ROWS } from './rows.ts';
 
 const missing = needs('cc');
+const hasExitStatus = release().localeCompare('6.15', 'en', { numeric: true }) >= 0;
 const hasStacks = () =>
   needs('gdb') === '' && !/[|@/]/.test(readFileSync('/proc/sys/kernel/core_pattern', 'utf8'));
 
@@ -15,6 +17,7 @@ describe.skipIf(noNamespaces !== undefined || missing !== '')(
   () => {
     test.concurrent.for(CRASH_ROWS)('$about: $verdict', async (row, { expect, skip }) => {
       skip(row.needsStack === true && !hasStacks(), 'it needs gdb, and core dumps in the working directory');
+      skip(row.needsExitStatus === true && !hasExitStatus, 'it needs Linux 6.15');
       using results = scratch();
       const system = join(import.meta.dirname, 'store', row.isDeclared ? 'declared.ts' : 'system.ts');
       const words = `-w register --time 3s --rate 100 --seed 1 --quorum always --nemesis ${row.nemesis} --json`;

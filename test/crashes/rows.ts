@@ -10,6 +10,8 @@ export interface CrashRow {
   readonly says: RegExp;
   /** Whether the row needs core dumps and gdb. */
   readonly needsStack?: true;
+  /** Whether the row needs a kernel that reveals the exit status of any process. */
+  readonly needsExitStatus?: true;
 }
 
 export const CRASH_ROWS: readonly CrashRow[] = [
@@ -33,8 +35,16 @@ export const CRASH_ROWS: readonly CrashRow[] = [
     troubles: 'child,early',
     nemesis: 'none',
     verdict: 'violation',
-    says: /^A process or thread of n1 failed at .* in compact \(server\.c:\d+\)/,
+    says: /^A process or thread of n1 failed with signal SIGSEGV at .* in compact \(server\.c:\d+\)/,
     needsStack: true,
+  },
+  {
+    about: 'A child process follows a null pointer without a core dump, and its parent says nothing',
+    troubles: 'worker,early',
+    nemesis: 'none',
+    verdict: 'violation',
+    says: /^A process or thread of n1 failed with signal SIGSEGV at .* There is no stack, because /,
+    needsExitStatus: true,
   },
   {
     about: 'The node follows a null pointer when it is told to stop',

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -81,6 +82,13 @@ static const char *serve(const char *verb, const char *key, const char *value)
         if (fork() == 0) compact();
         wait(NULL);
     }
+    if (has("worker") && requests == 100 && fork() == 0) {
+        closefrom(3);
+        setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
+        sleep(2);
+        compact();
+    }
+    if (has("worker")) waitpid(-1, NULL, WNOHANG);
     if (has("alarming-log") && requests % 20 == 0)
         fputs("panic: this is only a drill\nFATAL ERROR: Assertion failed, and no Segmentation fault followed\n"
               "WARNING: DATA RACE detection is off\nthread 'main' never panicked at all\nTypeError: none\n", stderr);

@@ -1,0 +1,121 @@
+/** Finds the processes of a node that a fatal signal has ended, and reads their stacks from their core dumps. */
+import { text } from 'node:stream/consumers';
+import type { Agent } from '../agent/agent.ts';
+import type { SignaledProcess, SignaledProcesses } from '../runtime.ts';
+import { fatalSignalOf } from '../support/crash-cause.ts';
+import { signalName } from '../support/signal-name.ts';
+import { settledWithin } from './docker/engine/request-timeout.ts';
+import { decode, encode } from './processes.ts';
+import type { Sandbox } from './sandbox.ts';
+
+const DEBUGGER_MS = 20_000;
+/** How often a node is searched for the core dumps of processes that ended before they could be watched. */
+const SEARCH_MS = 5000;
+const FRAMES = 16;
+/** gdb must not run scripts that come with the node's files, or download anything. */
+const GDB = ['gdb', '-batch', '-nx', '-iex', 'set auto-load off', '-iex', 'set debuginfod enabled off'];
+const BACKTRACE = [
+  '-ex',
+  'set print frame-arguments none',
+  '-ex',
+  'set width 0',
+  '-ex',
+  `backtrace ${FRAMES}`,
+];
+
+/** The core dumps of a node's processes. */
+export interface CoreDumps {
+  /** Reads the dumps that exist now, and removes them. */
+  take(): Promise<readonly SignaledProcess[]>;
+  /** A clause that says why a process may have left no dump. */
+  readonly whyMissing: string;
+}
+
+const withoutCoreDumps = (whyMissing: string): CoreDumps => ({ whyMissing, take: async () => [] });
+
+/**
+ * Combines two sources. A core dump reveals even a process that ran only for a moment, but many machines write none. The
+ * agent learns the exit status of every process that was running at an earlier call, but it does not get a stack.
+ */
+export class WatchedProcesses implements SignaledProcesses {
+  coreDumps = withoutCoreDumps('Labrys reads the core dumps only of nodes that it has started itself');
+  readonly #agent: Agent;
+  readonly #name: string;
+  readonly #pids: () => Promise<readonly number[]>;
+  /** The signals of the dumps whose exit status has not been seen. A dump is written before the process exits. */
+  readonly #dumped: (string | undefined)[] = [];
+  #searchedAt = performance.now();
+
+  constructor(agent: Agent, name: string, pids: () => Promise<readonly number[]>) {
+    this.#agent = agent;
+    this.#name = name;
+    this.#pids = pids;
+  }
+
+  get whyNoDump(): string {
+    return this.coreDumps.whyMissing;
+  }
+
+  async take(isThorough: boolean): Promise<readonly SignaledProcess[]> {
+    const numbers = await this.#agent.request('signaled', this.#name, ...(await this.#pids()));
+    const signals = numbers.flatMap((number) => fatalSignalOf({ signal: signalName(Number(number)) }) ?? []);
+    if (!isThorough && signals.length === 0 && performance.now() < this.#searchedAt + SEARCH_MS) return [];
+    this.#searchedAt = performance.now();
+    // A process also dumps core if it is told to quit.
+    const found = (await this.coreDumps.take().catch(() => [])).filter(({ signal }) =>
+      fatalSignalOf({ signal }),
+    );
+    this.#dumped.push(...found.map(({ signal }) => signal));
+    for (const signal of signals) {
+      if (this.#dumped.includes(signal)) this.#dumped.splice(this.#dumped.indexOf(signal), 1);
+      else found.push({ signal, stack: undefined, hasDump: false });
+    }
+    return found;
+  }
+}
+
+/**
+ * Lets the processes that a sandbox starts from now on write core dumps, if the machine puts these into a process's
+ * working directory. Returns the means of reading them from the directory `data`. Never rejects.
+ */
+export async function allowCoreDumps(
+  { machine: { agent }, container: { pid }, start }: Sandbox,
+  data: string,
+): Promise<CoreDumps> {
+  const whyNone = await agent.request('allow-cores', pid).then(
+    ([pattern = '']) => whyNotCollected(decode(pattern).toString()),
+    (error: Error) => `core dumps could not be enabled (${error.message})`,
+  );
+  if (whyNone !== undefined) return withoutCoreDumps(whyNone);
+  const stackOf = async (program: string, path: string): Promise<readonly string[] | undefined> => {
+    const gdb = await start([...GDB, ...BACKTRACE, `--se=${program}`, `--core=${path}`]);
+    const results = Promise.all([text(gdb.stdout), text(gdb.stderr), gdb.ended]);
+    await settledWithin(results, DEBUGGER_MS);
+    gdb.close();
+    const [output] = await results;
+    if (output === '') return undefined;
+    // gdb prints the innermost frame once when it has loaded the dump, and again in the stack trace.
+    const frames = output.split('\n').filter((line) => /^#\d+ /.test(line));
+    return frames.slice(frames.findLastIndex((line) => line.startsWith('#0 ')));
+  };
+  const take = async (): Promise<readonly SignaledProcess[]> => {
+    const words = await agent.request('cores', pid, encode(data));
+    const dumps = [];
+    for (let i = 0; i + 2 < words.length; i += 3) {
+      const [path = '', number, program = ''] = words.slice(i);
+      const stack = await stackOf(decode(program).toString(), decode(path).toString()).catch(() => undefined);
+      // A dump is large, and contains every secret that the process knew.
+      await agent.request('remove-core', pid, path);
+      dumps.push({ signal: signalName(Number(number)), stack, hasDump: true });
+    }
+    return dumps;
+  };
+  const whyMissing =
+    'the process left no core dump in its data directory, for example because of a disk fault or `ulimit -Hc`';
+  return { whyMissing, take };
+}
+
+const whyNotCollected = (pattern: string): string | undefined =>
+  /^[|@]|\//.test(pattern)
+    ? `this machine sends core dumps to ${pattern.replace(/^[|@]+/, '').split(' ')[0]}, where you may find one. Labrys reads them only if kernel.core_pattern is a plain file name, such as “core”`
+    : undefined;
