@@ -9,7 +9,7 @@ import { runSimulation } from '../../simulation/loop.ts';
 import { SimulatedJournalFile } from './journal-file.ts';
 import type { SimulatedMachine } from './machine.ts';
 import { SimulatedMessageLog } from './message-log.ts';
-import { stateSize } from './state-size.ts';
+import { nodeSize } from './node-size.ts';
 import { writeOutput } from '../../simulation/output.ts';
 import { timeOf } from '../../simulation/time.ts';
 import { Timeline } from '../../simulation/timeline.ts';
@@ -115,7 +115,7 @@ function nodeOf(machine: SimulatedMachine, world: World, spec: ClusterSpec): Nod
     clock: machine.clocks.asNodeClock(id, spec.log, () => machine.up),
     ...(machine.file && { disk: machine.file.disk }),
     exitStatus: async () => machine.exitStatus,
-    size: async () => machine.node && { memory: stateSize(machine.node), disk: 0 },
+    size: async () => machine.node && { memory: nodeSize(machine.node), disk: 0 },
     lastLines,
     readOutput() {
       const { stderr } = machine;

@@ -2,7 +2,7 @@
  * Simulates a machine that runs a Node program. The machine's clocks, disk and output persist across restarts of the
  * program.
  */
-import type { ClusterSpec, ExitStatus, Member, Node } from '../../runtime.ts';
+import type { ClusterSpec, ExitStatus, Member, Node, NodeSize } from '../../runtime.ts';
 import { Clocks } from '../clocks.ts';
 import { SimulatedDisk } from '../disk.ts';
 import type { Printed } from '../output.ts';
@@ -166,12 +166,18 @@ export class ProgramMachine implements ProcessContext {
       resume: logged('resume', () => this.process?.setPaused(false)),
       state: async () => (this.isUp ? (this.process?.isPaused ? 'paused' : 'running') : 'dead'),
       exitStatus: async () => this.process?.exitStatus,
+      size: () => this.#size(),
       lastLines: (count) => this.lastLines(count),
       readOutput: () => this.#readOutput(),
       write: async (files) => this.disk.writeFiles(files),
       disk: this.disk,
       clock: { ...clock, set: (...args) => clock.set(...args).then(() => this.process?.clockChanged()) },
     };
+  }
+
+  async #size(): Promise<NodeSize | undefined> {
+    const memory = this.isUp && !this.process?.isPaused ? await this.process?.measure() : undefined;
+    return memory === undefined ? undefined : { memory, disk: 0 };
   }
 
   #readOutput(): Record<Printed['stream'], string> {

@@ -23,6 +23,8 @@ type Done = Extract<Event, { 0: 'done' }>;
  * not advance virtual time at all.
  */
 const MIN_WAIT_MS = 1e-7;
+/** How long a measurement waits for a thread that is blocked, for example in a sync. */
+const MEASURE_MS = 250;
 
 /**
  * The main thread of a simulated process, or one of its worker threads. The thread runs in time slices called turns,
@@ -53,6 +55,7 @@ export class SimulatedProcess implements SocketOwner {
    */
   readonly #filled: Event[] = [];
   #unblocking: Event | undefined;
+  #measured: ((bytes: number) => void) | undefined;
   #isPaused = false;
   #isScheduled = false;
   /** The time on the monotonic clock at which the thread is due to run even if no event arrives. */
@@ -94,6 +97,15 @@ export class SimulatedProcess implements SocketOwner {
     else this.#events.push(event);
     this.#schedule();
     if (event[0] === 'datagram') for (const worker of this.#group.workersOf(this)) worker.deliver(event);
+  }
+
+  /** Resolves with the size of the thread's state in bytes, or with undefined if the thread does not get to run. */
+  measure(): Promise<number | undefined> {
+    const { promise, resolve } = Promise.withResolvers<number | undefined>();
+    this.#measured = resolve;
+    this.deliver(['measure']);
+    this.#machine.world.after(MEASURE_MS, () => resolve(undefined));
+    return promise;
   }
 
   /** Makes a worker thread exit, even if it is in the middle of a function. */
@@ -234,6 +246,8 @@ export class SimulatedProcess implements SocketOwner {
         return this.#group.perform(this, call);
       case 'datagram':
         return machine.world.sendDatagram(this.name, call);
+      case 'size':
+        return this.#measured?.(call[1]);
       case 'output':
         return machine.print(call[1], call[2]);
       case 'message':

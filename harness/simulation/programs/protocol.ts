@@ -76,6 +76,8 @@ export type Event =
   /** The program has exited, and the thread should reset itself and wait for another `start`. */
   | readonly ['forget']
   | readonly ['signal', name: string]
+  /** The thread should respond with a `size` call. */
+  | readonly ['measure']
   | readonly ['done', request: number, errorCode: string | null, result?: unknown]
   /** A pool thread has read these bytes into the program's buffer. The request itself completes later. */
   | readonly ['filled', request: number, bytes: Uint8Array]
@@ -103,6 +105,8 @@ export type Datagram = readonly ['datagram', from: Address, to: Address, bytes: 
  */
 export type ProgramCall =
   | readonly ['output', stream: 'stdout' | 'stderr', text: string]
+  /** Reports the size of the program's state. */
+  | readonly ['size', bytes: number]
   | readonly ['sleep', request: number, ms: number]
   | readonly ['file', request: number, ...FileOperation]
   | readonly ['start-pool', size: string]

@@ -251,6 +251,8 @@ export function onDatagram([, from, to, bytes]: Datagram): void {
   for (const socket of isGroup(to.address) ? all : all.slice(-1)) socket.receive(from, bytes);
 }
 
+export const openDatagramSockets = (): readonly object[] => [...sockets];
+
 export const hasActiveDatagramSockets = (): boolean => [...sockets].some((socket) => socket.keepsAlive);
 
 export const datagrams: Replacements = { udp_wrap: () => ({ UDP }) };

@@ -141,16 +141,21 @@ const MAX_TICKS = 1000;
  * are fired repeatedly until they expire. Returns false if any timers remain.
  */
 export function dropTimers(): boolean {
-  const all: Internal[] = [];
-  for (const list of Object.values<Internal>(timerListMap))
-    for (let timer = list._idleNext; timer !== list; timer = timer._idleNext) all.push(timer);
-  for (const timer of all) if (timer.hasRef() || timer._onTimeout?.name !== 'onTick') clearTimeout(timer);
+  for (const timer of pendingTimers())
+    if (timer.hasRef() || timer._onTimeout?.name !== 'onTick') clearTimeout(timer);
   for (let ticks = 0; ticks < MAX_TICKS && timerDue < Infinity; ticks++) {
     clock.monotonic += TIMEOUT_MAX;
     runTimers();
   }
   while (immediateQueue.head !== null) clearImmediate(immediateQueue.head);
   return timerDue === Infinity && !hasNativeImmediates();
+}
+
+export function pendingTimers(): readonly Internal[] {
+  const all: Internal[] = [];
+  for (const list of Object.values<Internal>(timerListMap))
+    for (let timer = list._idleNext; timer !== list; timer = timer._idleNext) all.push(timer);
+  return all;
 }
 
 function runTimers(): void {

@@ -25,6 +25,7 @@ import { IdleRegistry, machine, replaceEngine, StrongRef } from './machine.ts';
 import { nativeStreams } from './native-streams.ts';
 import { atomics, hasActivePorts, messaging, onResumed, replaceAtomics } from './ports.ts';
 import { loadProgram } from './program.ts';
+import { programSize } from './program-size.ts';
 import { onSignal, processFunctions, replaceOutput, startProcess } from './process.ts';
 import { fraction, seedRandom } from './random.ts';
 import { keepModules, reset, watchForReuse } from './reuse.ts';
@@ -149,6 +150,8 @@ function onEvent(event: Event): void {
       return onResumed(event[1], event[3]);
     case 'worker':
       return onWorkerEvent(event);
+    case 'measure':
+      return call('size', programSize());
     case 'signal':
       return run(() => onSignal(event[1]));
     case 'message': {

@@ -428,6 +428,8 @@ interface Read {
   room: number;
 }
 
+export const openSockets = (): readonly object[] => [...sockets.values(), ...listeners];
+
 export function onSocketEvent(event: SocketEvent): void {
   const socket = sockets.get(event[0] === 'connection' ? event[2] : event[1]);
   if (socket) socket.handle(event);
