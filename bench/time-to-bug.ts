@@ -42,6 +42,7 @@ const byCommand: Attempt = async (protocol, seed, options, bug) => {
     ...command,
     'test',
     ...test,
+    '--stop-on-violation',
     '--json',
     '--quiet',
     '--results',

@@ -39,7 +39,9 @@ await Promise.all(
     for (const run of remaining) {
       const results = mkdtempSync(join(tmpdir(), 'labrys-bench-'));
       const options =
-        `test ${run.test} --nemesis swarm --nodes 3 --rate 150 --seed ${run.seed} --json --quiet`.split(' ');
+        `test ${run.test} --nemesis swarm --nodes 3 --rate 150 --seed ${run.seed} --stop-on-violation --json --quiet`.split(
+          ' ',
+        );
       const command = [join(run.clone, 'harness/cli/bin.js'), ...options, '--results', results];
       const { stdout, durationMs } = await execa(process.execPath, command, { reject: false });
       rmSync(results, { recursive: true, force: true });

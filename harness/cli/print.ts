@@ -92,7 +92,17 @@ export class RunPrinter {
     troubled = [],
     ...run
   }: Judged & Pick<Concluded, 'violations' | 'troubled'>): Promise<void> {
-    if (this.#options.json) return printRun(run, this.#options);
+    if (this.#options.json) {
+      const bugs = listBugs(violations).map(({ title, tests, isOneCause, explanation, example }) => ({
+        title,
+        tests,
+        isOneCause,
+        explanation,
+        run: example.result.run,
+        reproduce: example.result.reproduce,
+      }));
+      return printRun({ ...run, result: { ...run.result, ...(bugs.length > 0 && { bugs }) } }, this.#options);
+    }
     await refreshOverview(run);
     const { plan, result, folder } = run;
     const known = knownInSwarm(plan, result, { ...blockOptions(), folder: displayPath(folder) });

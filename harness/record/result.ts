@@ -11,6 +11,7 @@ import {
   record,
   string,
   type TypeOf,
+  wholeFrom,
 } from '../support/schema.ts';
 import { ProblemDescription } from './plan.ts';
 import { Anomaly, Key, MapLine, Part, Verdict } from './verdict.ts';
@@ -399,6 +400,22 @@ export const Result = record({
   reproduce: command,
   /** The command that checks the history again. */
   recheck: command,
+  /**
+   * The list of bugs of a swarm that went on after a violation. Only the output of `--json` has it. `tests` has the numbers of
+   * the tests that show a bug, and `run` and `reproduce` refer to the shortest of them.
+   */
+  bugs: v.optional(
+    list(
+      record({
+        title: string,
+        explanation: string,
+        tests: list(wholeFrom(1)),
+        isOneCause: flag,
+        run: string,
+        reproduce: command,
+      }),
+    ),
+  ),
   /** The files in the run's directory, keyed by purpose. */
   files: mapOf(string),
 });

@@ -4,7 +4,7 @@ import type { Test } from '../plan/command-line.ts';
 import { isSwarm } from '../plan/parse.ts';
 import type { Work } from '../plan/swarm/budget.ts';
 import { divideRealSwarm, divideSwarm, partOf } from '../plan/swarm/divide.ts';
-import { hasNewViolation, recordedOf } from '../plan/swarm/outcome.ts';
+import { hasNewViolation, isOpenEnded, recordedOf } from '../plan/swarm/outcome.ts';
 import { prepare, type PreparedTest } from '../plan/prepare.ts';
 import { seedOf, type TestOptions } from '../plan/test-options.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
@@ -129,16 +129,6 @@ export async function testSystem(
       },
     );
   return await withOtherBugs(run);
-}
-
-/**
- * Returns whether a swarm looks for any violation. Such a swarm goes on after a violation,
- * because the most frequent problem, which is often a documented one, would otherwise hide all others. A swarm that asks
- * about one workload, model or seeded bug has its answer with the first violation.
- */
-function isOpenEnded({ workload, model, bug, stopOnViolation }: TestOptions): boolean {
-  const isSpecific = workload !== undefined || model !== undefined || bug !== undefined;
-  return !isSpecific && !stopOnViolation;
 }
 
 const isFailure = (verdict: RunVerdict | undefined): boolean =>

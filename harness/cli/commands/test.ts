@@ -41,7 +41,7 @@ export async function test(system: string, { json, quiet = false, ...given }: Te
         printer.withdraw();
       },
     },
-    { processors: usableProcessors(), realSwarmMs: TIME_MS.realSwarm, listsBugs: !json },
+    { processors: usableProcessors(), realSwarmMs: TIME_MS.realSwarm, listsBugs: true },
   );
   await printer.finish(run);
   // Known problems do not fail a swarm, but they do fail a single test, whose purpose is often to reproduce one.

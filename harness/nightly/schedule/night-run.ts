@@ -15,7 +15,7 @@ import { trendLine, type Replays, type TrendLine } from '../../report/trend/tren
 import { renderRun } from '../../report/report.ts';
 import { readVerdict } from '../../report/run-files.ts';
 import { divideSwarm, testOfSwarm } from '../../plan/swarm/divide.ts';
-import { recordedOf } from '../../plan/swarm/outcome.ts';
+import { hasNewViolation, isOpenEnded, recordedOf } from '../../plan/swarm/outcome.ts';
 import { isSwarm } from '../../plan/parse.ts';
 import type { TestOptions } from '../../plan/test-options.ts';
 import type { Scheduler } from '../../run/scheduler.ts';
@@ -256,7 +256,10 @@ export class NightRun {
   async #runNewSeed(test: NightTest): Promise<TrendLine | undefined> {
     // An invalid command line takes no time to report, so it is reported even if the budget is spent.
     if ((test.problem === undefined ? this.#stop : this.#request.interrupted.stop).aborted) return undefined;
-    return this.#runJob({ kind: 'new', test, seed: this.#nextSeed(test) });
+    const seed = this.#nextSeed(test);
+    const line = await this.#runJob({ kind: 'new', test, seed });
+    if (line && standingOf(line) === 'violation') await this.#findOtherViolations(test, seed, Infinity);
+    return line;
   }
 
   /**
@@ -314,8 +317,32 @@ export class NightRun {
       if (isReal) search.add(seed, tests);
       else this.#threads.distrust();
       if (line !== undefined) await this.#followUp(job, line);
+      if (isReal && hasNewViolation(tried)) await this.#findOtherViolations(test, seed, until);
       if (isReal) return;
     } while (!this.#stop.aborted);
+  }
+
+  /**
+   * Simulates all tests of a swarm that has found a violation, so that a frequent bug does not hide the others. Records
+   * the first test with each signature that this nightly run has not seen.
+   */
+  async #findOtherViolations(test: NightTest, seed: number, until: number): Promise<void> {
+    const { record, scheduler, stopOnViolation } = this.#request;
+    if (stopOnViolation || !isDivided(test) || !isOpenEnded(test.options) || this.#stop.aborted) return;
+    const lines = record.read().filter((line) => line.night === record.plan.night && line.test === test.test);
+    const seen = new Set(lines.flatMap(({ signatures = [] }) => signatures));
+    const news: SeedTrial[] = [];
+    {
+      using searchWorker = scheduler.searchWorker();
+      for await (const tried of triedTests(test, seed, { threads: this.#threads, searchWorker, after: [] })) {
+        if (hasNewViolation(tried) && tried.signatures.some((signature) => !seen.has(signature))) {
+          news.push(tried);
+          for (const signature of tried.signatures) seen.add(signature);
+        }
+        if (this.#stop.aborted || performance.now() + tried.tookMs > until) break;
+      }
+    }
+    for (const tried of news) await this.#runJob({ kind: 'confirmation', test, seed, tried });
   }
 
   /**

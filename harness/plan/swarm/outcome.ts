@@ -1,5 +1,6 @@
 /** Combines the verdicts of a swarm's tests. */
 import type { RunVerdict } from '../../record/result.ts';
+import type { TestOptions } from '../test-options.ts';
 
 /**
  * If more than this fraction of tests tested too little, the overall verdict is undecided. A few such tests are normal,
@@ -27,6 +28,16 @@ export interface SwarmOutcome {
 /** Returns whether a test found a violation that is not known. */
 export const hasNewViolation = ({ verdict, isKnown }: SwarmOutcome): boolean =>
   verdict === 'violation' && !isKnown;
+
+/**
+ * Returns whether a swarm looks for any violation. Such a swarm goes on after a violation, because the most frequent
+ * problem, which is often a documented one, would otherwise hide all others. A swarm that asks about one workload, model
+ * or seeded bug has its answer with the first violation.
+ */
+export function isOpenEnded({ workload, model, bug, stopOnViolation }: TestOptions): boolean {
+  const isSpecific = workload !== undefined || model !== undefined || bug !== undefined;
+  return !isSpecific && !stopOnViolation;
+}
 
 /**
  * Chooses which test is recorded as the result of a swarm. In order of preference, this is a test with a violation that
