@@ -49,7 +49,7 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'a violation on real nodes'),
       const before = await inFolder('retest', shrunk, '--yes');
       expect([before.code, before.stdout]).toEqual([
         1,
-        expect.stringMatching(/^Still there: .* 1 of \d+ runs? now/m),
+        expect.stringMatching(/^Still there: .* [1-9] of \d+ runs? now/m),
       ]);
       writeFileSync(system, shopThat('plain'));
       const hurried = await inFolder('retest', shrunk, '--yes', '--budget', '1ms', '--json');

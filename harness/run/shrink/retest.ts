@@ -61,7 +61,7 @@ export async function retestRun(
     : test.options;
   const optionsOf = (number: number): TestOptions =>
     number < sameSeed ? test.options : repetitionOf(whole, number - sameSeed + 1);
-  let [started, running, passed, withoutVerdict] = [0, 0, 0, 0];
+  let [started, running, passed, failures, withoutVerdict] = [0, 0, 0, 0, 0];
   let bad: FinishedTrial | undefined;
   const onEnd = (trial: FinishedTrial): void => {
     const { verdict, metrics, hasBadNews } = trial.result;
@@ -70,6 +70,8 @@ export async function retestRun(
     const isPass =
       verdict === 'pass' && !hasBadNews && (metrics.faultsConfirmed > 0 || result.metrics.faults === 0);
     passed += Number(isPass);
+    // Runs that were under way when the first one failed may fail too.
+    failures += Number(verdict === 'violation' && trial.isSame);
     withoutVerdict = isPass ? 0 : withoutVerdict + 1;
     if (verdict === 'violation' && !bad?.isSame) bad = trial;
     else if (verdict === 'could-not-run' && withoutVerdict >= MOST_WITHOUT_VERDICT) bad ??= trial;
@@ -78,7 +80,7 @@ export async function retestRun(
   while (isOpen() && !end.aborted)
     await trials.run(() => (isOpen() ? (running++, { options: optionsOf(started++), onEnd }) : undefined));
 
-  const now = { runs: passed + Number(bad?.isSame ?? false), failures: Number(bad?.isSame ?? false) };
+  const now = { runs: passed + failures, failures };
   const answer = bad?.isSame ? 'still there' : passed >= needed && !bad ? 'fixed' : 'not sure yet';
   const sentence = [
     `${answer[0]?.toUpperCase()}${answer.slice(1)}: the test failed in ${rateOf(before)} before, and in ${rateOf(now)} now.`,
