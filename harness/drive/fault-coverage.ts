@@ -4,6 +4,9 @@ import type { Cluster, Link, Node } from '../runtime.ts';
 
 /** How long each fault lasts that is added to finish a round, in milliseconds. */
 const DURATION_MS = 1000;
+/** One long fault of a round lasts this many milliseconds, because many drivers and pools give up only after 30 s. */
+const LONGEST_MS = 35_000;
+const LONGEST = 'the longest fault';
 /** A target is given up after this many added faults that no probe confirmed, for example because a link is idle. */
 const MAX_ATTEMPTS = 2;
 
@@ -17,7 +20,7 @@ const pairOf = ({ from, to }: Link): string => [from, to].toSorted().join(' ');
 
 /**
  * Tracks which services of an application have been killed, which of its links have been disrupted, and which of the
- * faults for applications have taken effect.
+ * faults for applications have taken effect. The round ends with one fault that outlasts a timeout of 30 s.
  */
 export class FaultCoverage {
   readonly #cluster: Pick<Cluster, 'nodes' | 'network'>;
@@ -29,6 +32,8 @@ export class FaultCoverage {
   readonly #attempts = new Map<string, number>();
   /** The links that each fault has cut or shaped, by the fault's number. */
   readonly #links = new Map<number, readonly Link[]>();
+  /** The target of the fault that was added last. */
+  #latest: string | undefined;
 
   constructor(cluster: Pick<Cluster, 'nodes' | 'network'>, faults: readonly Fault[]) {
     this.#cluster = cluster;
@@ -48,6 +53,7 @@ export class FaultCoverage {
   confirmed(number: number, fault: Fault, { nodes }: Injection): void {
     if (fault.leaves === 'dead') for (const node of nodes) this.#covered.add(node);
     this.#covered.add(kindOf(fault));
+    if (this.#latest === LONGEST) this.#covered.add(LONGEST);
     if (fault === this.#ofLinks)
       for (const link of this.#links.get(number) ?? []) this.#covered.add(pairOf(link));
   }
@@ -78,6 +84,12 @@ export class FaultCoverage {
         } = fault;
         return [kindOf(fault), { fault: name, variant, durationMs: minDurationMs }] as const;
       }),
+      ...this.#forApplications
+        .filter((fault) => fault.minDurationMs !== undefined && this.#covered.has(kindOf(fault)))
+        .map(
+          ({ name, variants: [variant = ''] }) =>
+            [LONGEST, { fault: name, variant, durationMs: LONGEST_MS }] as const,
+        ),
     ];
     return all.filter(
       ([target]) => !this.#covered.has(target) && (this.#attempts.get(target) ?? 0) < MAX_ATTEMPTS,
@@ -90,6 +102,7 @@ export class FaultCoverage {
     if (first === undefined) return undefined;
     const [target, fault] = first;
     this.#attempts.set(target, (this.#attempts.get(target) ?? 0) + 1);
+    this.#latest = target;
     return fault;
   }
 }

@@ -37,6 +37,8 @@ export interface PreparedTest {
   readonly faults: ReadonlyMap<string, Fault>;
   /** The faults that `--nemesis all` had to omit because they are unavailable for this test, with the reasons. */
   readonly unavailableFaults: readonly string[];
+  /** The faults that a swarm leaves out because the system lacks a member, each with the name of that member. */
+  readonly undeclaredFaults?: readonly string[] | undefined;
   /** The faults that were available to `--nemesis swarm`. Scenarios are not listed. */
   readonly faultKinds?: readonly string[] | undefined;
   readonly settings: Settings;
@@ -122,6 +124,7 @@ export async function prepare(
     workloadFile: load.file,
     faults,
     unavailableFaults: selected.unavailable ?? [],
+    undeclaredFaults: selected.undeclared,
     faultKinds: selected.kinds,
     settings,
     runtime,

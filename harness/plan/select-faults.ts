@@ -24,6 +24,8 @@ export interface SelectedFaults {
   readonly oneByOne?: true;
   /** The faults that were omitted, with the reasons. This is set only for `--nemesis all`. */
   readonly unavailable?: readonly string[];
+  /** The faults that a swarm omits because the system lacks a member, each with the name of that member. */
+  readonly undeclared?: readonly string[];
 }
 
 /**
@@ -62,7 +64,8 @@ export async function selectFaults(test: ResolvedTest, target: FaultTarget): Pro
   const included = (await allFaults()).filter(({ name }) => !named.some(({ fault }) => fault.name === name));
   if (keywords.has('swarm')) {
     const kind = kindOf(target.traits, target.nodes, target.hasProperties);
-    return drawSwarm(kind, [...(await forSwarm(kind, included, test, target)), ...named], test, target);
+    const { useful, undeclared } = await forSwarm(kind, included, test, target);
+    return { ...drawSwarm(kind, [...useful, ...named], test, target), undeclared };
   }
   const { supported, unavailable } = await toleratedFaults(included.filter(isGeneral), test, target);
   return { chosen: [...supported.map((fault) => asIncluded(fault)), ...named], oneByOne: true, unavailable };
@@ -97,7 +100,7 @@ async function forSwarm(
   included: readonly Fault[],
   test: ResolvedTest,
   target: FaultTarget,
-): Promise<readonly ChosenFault[]> {
+): Promise<{ readonly useful: readonly ChosenFault[]; readonly undeclared: readonly string[] }> {
   const variantsOf = (fault: Fault) => kind.variantsOf(fault, target.nodes);
   // Scenarios block links in order to change which nodes form the majority. That is pointless if the system cannot work
   // without every one of its nodes.
@@ -105,7 +108,7 @@ async function forSwarm(
   const faults = (kind === application ? included : included.filter(isGeneral)).filter(
     (fault) => variantsOf(fault).length > 0 && !(test.system.needsEveryNode && shiftsMajority(fault)),
   );
-  const { supported } = await toleratedFaults(faults, test, target);
+  const { supported, undeclared } = await toleratedFaults(faults, test, target);
   const useful = supported.flatMap((fault) => variantsOf(fault).map((variant) => asIncluded(fault, variant)));
   if (test.system.toleratesDamagedFiles && target.nodes >= 3) {
     const damaging = faults.filter(({ namedVariants }) => namedVariants?.includes(LAST_NODE));
@@ -115,17 +118,14 @@ async function forSwarm(
       ...damaging.filter(({ name }) => names.includes(name)).map((one) => asIncluded(one, LAST_NODE)),
     );
   }
-  if (!test.system.monotonicLeases) return useful;
+  if (!test.system.monotonicLeases) return { useful, undeclared };
   // Add the fault variants that skew only the wall clock, even if the workload depends on correct clocks. A system that
   // measures its leases with the monotonic clock should be unaffected by them.
   const others = faults.filter((fault) => !supported.includes(fault));
   const forSystem = await toleratedFaults(others, test, { ...target, workloadIntolerantOf: [] });
-  return [
-    ...useful,
-    ...forSystem.supported.flatMap((fault) =>
-      (fault.wallClockVariants ?? []).map((variant) => asIncluded(fault, variant)),
-    ),
-  ];
+  for (const fault of forSystem.supported)
+    useful.push(...(fault.wallClockVariants ?? []).map((variant) => asIncluded(fault, variant)));
+  return { useful, undeclared };
 }
 
 function drawSwarm(

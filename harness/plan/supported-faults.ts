@@ -10,6 +10,8 @@ import { supportOf } from './fault-support.ts';
 export interface SupportedFaults {
   readonly supported: readonly Fault[];
   readonly unavailable: readonly string[];
+  /** The faults that lack only a member of the system, as in ``conflicts, held-locks (`databases`)``. */
+  readonly undeclared: readonly string[];
 }
 
 /**
@@ -26,6 +28,8 @@ export async function supportedFaults(
   const whyUnavailable = new Map<Capability, string | undefined>();
   for (const need of new Set(faults.flatMap(({ needs }) => needs)))
     if (runtime.capabilities.has(need)) whyUnavailable.set(need, await runtime.whyUnavailable?.(need));
+  const members = new Map<string | undefined, string>();
+  const lacking = (member: string, reason: string): string => (members.set(reason, member), reason);
   const why = (fault: Fault): string | undefined => {
     const { works, detail } = supportOf(fault, runtime);
     if (!works) return detail;
@@ -37,18 +41,20 @@ export async function supportedFaults(
     if ([fault.name, ...fault.needs].some((one) => intolerantOf.includes(one)))
       return `${system.name} or its workload is not designed to tolerate it; request it by name`;
     if (fault.forQuorums && progress === 'none')
-      return `${system.name} does not promise \`progress\`; request it by name`;
+      return lacking('progress', `${system.name} does not promise \`progress\`; request it by name`);
     const missing = (fault.needsFeatures ?? []).find((offer) => system[offer] === undefined);
-    if (missing !== undefined) return `${system.name} does not define \`${missing}\``;
+    if (missing !== undefined) return lacking(missing, `${system.name} does not define \`${missing}\``);
     if (system.fixedLeader && fault.needsFeatures?.includes('leaders'))
       return `${system.name} has a fixed leader that no other node can replace`;
     return fault.needs.map((need) => whyUnavailable.get(need)).find((reason) => reason !== undefined);
   };
   const byReason = Map.groupBy(faults, why);
+  const namesOf = (some: readonly Fault[]): string => some.map(({ name }) => name).join(', ');
   return {
     supported: byReason.get(undefined) ?? [],
-    unavailable: [...byReason].flatMap(([reason, some]) =>
-      reason === undefined ? [] : [`${some.map(({ name }) => name).join(', ')}: ${reason}`],
+    unavailable: [...byReason].flatMap(([reason, some]) => (reason ? `${namesOf(some)}: ${reason}` : [])),
+    undeclared: [...byReason].flatMap(([reason, some]) =>
+      members.has(reason) ? `${namesOf(some)} (\`${members.get(reason)}\`)` : [],
     ),
   };
 }

@@ -72,6 +72,8 @@ export async function testSystem(
     return [selected, { ...prepared, plan }];
   };
   let [selected, prepared] = await withPlan(given ?? (await search()));
+  if (!night && prepared.undeclaredFaults?.length)
+    observer.print(`left out for lack of a declaration: ${prepared.undeclaredFaults.join('; ')}`);
   // A swarm on an application is not divided into tests, because it has a single schedule that covers each service and
   // link in turn.
   if (!prepared.runtime.traits.hasVirtualTime && !prepared.workload.hasProperties) {

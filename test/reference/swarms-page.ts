@@ -97,6 +97,6 @@ Every test injects all the common faults, such as kills and pauses, and a random
 
 ## ${application.title}
 
-The swarm is a single test. By default, it lasts ${applicationTimeMs(0) / 1000} s plus ${(applicationTimeMs(1) - applicationTimeMs(0)) / 1000} s for each service. It injects one fault at a time, and begins by killing each service and dropping replies on each link. Next come [the faults that break transactions](../how-to/an-application.md#faults-that-break-transactions), which no other swarm includes. The other common faults and a random selection of the rest follow. If the time is up before each service has been killed, each link disrupted and each of those faults injected, the test goes on until then.
+The swarm is a single test. By default, it lasts ${applicationTimeMs(0) / 1000} s plus ${(applicationTimeMs(1) - applicationTimeMs(0)) / 1000} s for each service. It injects one fault at a time, and begins by killing each service and dropping replies on each link. Next come [the faults that break transactions](../how-to/an-application.md#faults-that-break-transactions), which no other swarm includes. The other common faults and a random selection of the rest follow. If the time is up before each service has been killed, each link disrupted and each of those faults injected, the test goes on until then. It ends with held locks or a stall that lasts 35 s.
 `;
 }
