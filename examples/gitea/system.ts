@@ -33,7 +33,6 @@ async function api<T>(
     headers,
     body: JSON.stringify(body),
   });
-  if (response.status === 401) throw new Error('the token was rejected');
   return (await response.json()) as T;
 }
 
@@ -44,12 +43,12 @@ const tracker = application({
   async setup({ exec, fetch, random }) {
     const user =
       '--username ada --password not-a-secret --email ada@example.com --must-change-password=false';
-    // The user already exists if `labrys try` has run before.
+    // The user and the repository already exist if `labrys try` has run before.
     await exec('one', `gitea admin user create ${user}`.split(' ')).catch(() => {});
     const options = `--username ada --raw --token-name t${random.below(1e9)}`;
     token = await exec('one', `gitea admin user generate-access-token ${options}`.split(' '));
     const first = { fetch, node: 'one' };
-    await api(first, 'POST user/repos', { name: 'tracker' });
+    await api(first, 'POST user/repos', { name: 'tracker' }).catch(() => {});
     labels = [];
     for (const name of ['bug', 'urgent'])
       labels.push(
@@ -106,6 +105,7 @@ const tracker = application({
       async always({ fetch, node }) {
         const { status } = await fetch(`http://${node}/api/v1/user`, {
           headers: { authorization: `token ${token}` },
+          accept: [401],
         });
         assert.equal(status, 200);
       },
@@ -116,6 +116,8 @@ const tracker = application({
 export default defineComposeSystem({
   name: 'gitea',
   rate: 5,
+  // The invariant about the token judges these responses, so they need not be reported for each of the other requests.
+  expectedErrors: [/returned 401/],
   compose: { file: join(import.meta.dirname, 'compose.yml'), clients: ['one', 'two'] },
   clients: [tracker],
 });

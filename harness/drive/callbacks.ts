@@ -9,13 +9,13 @@ import type { Callbacks, OperationGenerator } from '../workload.ts';
 import type { DriveRequest } from './request.ts';
 import { generatorOf } from './source.ts';
 import type { Started } from './start-workload.ts';
-import type { EndedAttempt } from './working-operations.ts';
+import type { EndedCall } from './steady-state.ts';
 import { ignoringFullDisk } from '../record/full-disk.ts';
 
 /** Lets the driver observe the outcomes of callbacks. */
 export interface WatchedCallbacks {
   /** Sets the function that is called whenever a callback has ended, unless a client had tried to withdraw it. */
-  readonly watchCallbacks?: ((listener: (attempt: EndedAttempt) => void) => void) | undefined;
+  readonly watchCallbacks?: ((listener: (call: EndedCall) => void) => void) | undefined;
 }
 
 const ABANDONED = 'the node closed the connection';
@@ -85,7 +85,7 @@ function passingUrls(
 class CallbackRecorder {
   /** The generator of the main phase, or undefined if that phase has not begun yet. */
   source: OperationGenerator<Operations> | undefined;
-  onEnd: ((attempt: EndedAttempt) => void) | undefined;
+  onEnd: ((call: EndedCall) => void) | undefined;
   /** The keys of the callbacks that a client has tried to withdraw, and that a node may therefore abandon. */
   readonly withdrawn = new Set<Key>();
   readonly #request: DriveRequest;
@@ -123,9 +123,10 @@ class CallbackRecorder {
     this.#idle.set(node, idle);
     const process = idle.pop() ?? FIRST_CALLBACK_PROCESS + this.#processes++;
     const invokedAt = time.now();
-    const report = (failure?: EndedAttempt['failure']): void => {
+    const report = (message?: string): void => {
+      const ending = message === undefined ? 'answer' : 'outage';
       if (!this.withdrawn.has(key))
-        this.onEnd?.({ name: f, node, invokedAt, endedAt: time.now(), failure, isRequest: true });
+        this.onEnd?.({ name: f, node, invokedAt, endedAt: time.now(), ending, message });
     };
     const finish = (): void => {
       timer.cancel();
@@ -134,7 +135,7 @@ class CallbackRecorder {
       // ended.
       ignoringFullDisk(() => recorder.end(process, 'ok', f, key, answer.output));
       source?.observe?.({ process, type: 'ok', f, key, value: answer.output });
-      report(answer.error === undefined ? undefined : { kind: 'error', message: answer.error });
+      report(answer.error);
       idle.push(process);
       respond(answer.fails ? 500 : 200);
     };
@@ -148,7 +149,7 @@ class CallbackRecorder {
       timer.cancel();
       ignoringFullDisk(() => recorder.end(process, 'info', f, key, undefined, ABANDONED));
       source?.observe?.({ process, type: 'info', f, key });
-      report({ kind: 'error', message: ABANDONED });
+      report(ABANDONED);
     };
   }
 

@@ -759,7 +759,7 @@ test('a system that acknowledges no write after the faults is a violation', asyn
   const faults = [scheduled(0, 'kill', 1000, 1000), scheduled(1, 'kill', 4000, 1000)];
   const { annotations } = await driven({ ...sparse, faults }, { misbehaviour: { readOnlyFromMs: 4500 } });
   expect(violationsIn(annotations)).toEqual([
-    'no write succeeded within 30 s after all faults were healed, although it had recovered from 1 earlier fault',
+    'no write succeeded within 60 s after all faults were healed, although it had recovered from 1 earlier fault',
   ]);
   expect(violationsIn((await driven({ ...sparse, faults })).annotations)).toEqual([]);
 });
@@ -782,7 +782,7 @@ test('if a client program hangs after the faults, the system is not blamed', asy
   );
   expect(violationsIn(annotations)).toEqual([]);
   expect(annotations.find(({ name }) => name === 'checked')?.details?.['reason']).toMatch(
-    /^no write succeeded within 30 s.*client program/,
+    /^no write succeeded within 60 s.*client program/,
   );
 });
 
@@ -794,8 +794,8 @@ test('on a busy machine, a system has longer to recover, and on an overloaded on
       (await driven({ ...sparse, faults }, { misbehaviour: { readOnlyFromMs: 4500 }, prepare })).annotations,
     );
   };
-  expect(await violations(3)).toEqual([expect.stringMatching(/^no write succeeded within 90 s/)]);
-  expect(await violations(9)).toEqual([expect.stringMatching(/^no write succeeded within 120 s/)]);
+  expect(await violations(3)).toEqual([expect.stringMatching(/^no write succeeded within 180 s/)]);
+  expect(await violations(9)).toEqual([expect.stringMatching(/^no write succeeded within 240 s/)]);
   expect(await violations(17)).toEqual([]);
 });
 

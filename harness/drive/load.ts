@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
 import type { Key, Operations, Outcome } from 'knossos-js';
-import type { Call, Client, AttemptFailure } from '../client.ts';
+import type { Call, CallEnding, Client } from '../client.ts';
 import { ClientFailure, EnvironmentError, UsageError } from '../errors.ts';
 import { noAnswerIn } from '../support/error-kinds.ts';
 import type { Phase } from '../record/plan.ts';
@@ -18,7 +18,7 @@ import { ClientCall, isNotApplied, Operation } from './operation.ts';
 import { LateAnswers } from './late-answers.ts';
 import { EventLoopMonitor, type LoopDelay } from './event-loop-monitor.ts';
 import type { BusyPeriod } from './machine-monitor.ts';
-import { isNormalRefusal, OperationErrors } from './operation-errors.ts';
+import { endingOfError, OperationErrors } from './operation-errors.ts';
 import {
   OutcomeRecorder,
   outcomeWithoutAnswer,
@@ -32,7 +32,7 @@ import { ClientSession, Sessions, type SessionRules } from './sessions.ts';
 import type { SuspectNodes } from './suspect-nodes.ts';
 import { TargetedReads } from './targeted-reads.ts';
 import { messageOf, withTimeout } from './timeout.ts';
-import { CONNECT, type WorkingOperations } from './working-operations.ts';
+import { CONNECT, type SteadyState } from './steady-state.ts';
 
 export interface Counts extends OutcomeCounts {
   /** The number of scheduled operations that were dropped because all clients were busy. */
@@ -54,13 +54,13 @@ const MAX_SKIPPED_OTHERS = 20;
 /** The kinds of operation that a progress check tells apart. A transaction without writes counts as a read. */
 export type Access = 'read' | 'write';
 
+const accessOf = ({ isRead, key, value }: { isRead: boolean; key?: Key; value?: unknown }): Access =>
+  isRead || writtenKeys(key, value).length === 0 ? 'read' : 'write';
+
 const TOKEN_UNUSED =
   '`session.token` is never used, so sessions cannot move; keep the token there, or set it to null if the system has none';
 
 const NO_NEW_TOKEN = 'the client discarded its session token and returned without setting a new one';
-
-const NOTHING_RECEIVED: AttemptFailure = { kind: 'fruitless', message: 'the consumer received nothing' };
-const NOT_WITHDRAWN: AttemptFailure = { kind: 'fruitless', message: 'the queue declined it' };
 
 export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientMistakesOptions {
   readonly nodes: readonly Node[];
@@ -89,7 +89,7 @@ export interface LoadRequest extends Omit<ClientOptions, 'clientNodes'>, ClientM
   /** See {@link Workload.hasProperties}. */
   readonly hasProperties?: boolean | undefined;
   /** Receives the outcome of every operation, and of every attempt to open a client. */
-  readonly working: WorkingOperations;
+  readonly steady: SteadyState;
   readonly recorder: Recorder;
   /** Returns whether any fault has been injected so far, in which case errors may be due to the fault. */
   readonly hadFaults: () => boolean;
@@ -386,29 +386,30 @@ export class Load {
   }
 
   #connect(worker: ClientWorker): void {
-    const track = (failure?: AttemptFailure): void => {
-      const [{ node, process }, now] = [worker, this.#time.now()];
+    const track = (ending: CallEnding, message?: string): void => {
+      const now = this.#time.now();
       this.#firstAttempt.resolve();
-      this.#request.working.add({
+      this.#request.steady.add({
         name: CONNECT,
-        node: node.name,
-        process,
+        node: worker.node.name,
         invokedAt: now,
         endedAt: now,
-        failure,
+        ending,
+        message,
       });
     };
     const onOpen = (): void => {
       this.#errors.connected();
-      track();
+      track('answer');
       this.#request.programs?.started(worker);
       this.#onIdle(worker);
     };
     worker.open(onOpen, (error) => {
       this.#countError('connect', error);
       const { name } = worker.node;
-      if (!this.#request.programs) this.#errors.notConnected(name, error, this.#request.hadFaults());
-      track({ kind: 'refusal', message: messageOf(error) });
+      // The failures of a client program are reported with its output instead.
+      if (!this.#request.programs) this.#errors.notConnected(name, error);
+      track(this.#request.programs ? 'refusal' : this.#endingOf(error), messageOf(error));
       for (const access of ['read', 'write'] as const)
         this.#request.onEnd?.(access, name, this.#time.now(), messageOf(error));
       this.#request.programs?.started(worker, error);
@@ -546,8 +547,7 @@ export class Load {
         if (!this.#leftOut.has(next.f)) this.#request.recorder.annotate('left out', next.f);
         this.#leftOut.add(next.f);
       } else if (wanted) {
-        const isRead = this.#request.reads.has(next.f) || writtenKeys(next.key, next.value).length === 0;
-        if (isRead === (wanted === 'read')) return next;
+        if (accessOf({ ...next, isRead: this.#request.reads.has(next.f) }) === wanted) return next;
       } else {
         const wantsWrite = this.clients.favorsWrites && !turn.readOnly && skipped < MAX_SKIPPED_READS;
         if (!wantsWrite || !this.#request.reads.has(next.f)) return next;
@@ -598,12 +598,16 @@ export class Load {
     const isNoEffect =
       isNotApplied(error) || (operation.requests.areAllUnsent && !(error instanceof ClientFailure));
     const isLate = operation.ended;
-    operation.isRefused = isNormalRefusal(error) || this.#isExpected(messageOf(error));
+    operation.ending = this.#endingOf(error);
     this.#errors.classify(error, isNoEffect || operation.isRead);
     if (!isLate) this.#countError(operation.f, error);
     if (isNoEffect) this.#onNoEffect(operation, messageOf(error));
     else if (isLate) this.#onLateAnswer(operation, 'info', undefined, messageOf(error));
     else this.#abandon(operation, messageOf(error));
+  }
+
+  #endingOf(error: unknown): CallEnding {
+    return this.#isExpected(messageOf(error)) ? 'refusal' : endingOfError(error);
   }
 
   #isExpected(message: string): boolean {
@@ -710,6 +714,8 @@ export class Load {
     try {
       this.#outcomes.endedLate(operation, type, output, error);
       if (type === 'ok') this.#reportEnd(operation, output);
+      if (type === 'ok' || operation.ending === 'refusal')
+        this.#request.steady.addLateAnswer(this.#invokedAt(operation), operation.deadline);
     } catch (cause) {
       if (!(cause instanceof UnrecordableOutput)) this.#failRun(cause);
     }
@@ -730,11 +736,10 @@ export class Load {
     this.#pending.delete(operation);
     this.#targetedReads.onEnd(operation, type);
     const { process, node, f, key, isRead } = operation;
-    const invokedAt = operation.deadline - this.#request.deadlineMs * 1e6;
-    const hasHandledError = this.#track(operation, invokedAt, type, output, error);
+    this.#track(operation, type, output, error);
     if (type === 'ok' && !isRead) {
       this.#request.triggers.happened(`${f} was acknowledged`, node);
-      this.#request.onWrite?.(f, invokedAt);
+      this.#request.onWrite?.(f, this.#invokedAt(operation));
     }
     try {
       this.#phase?.source.observe?.({
@@ -743,8 +748,8 @@ export class Load {
         f,
         key,
         ...(type === 'ok' && { value: output }),
-        ...(operation.isRefused && { isRefused: true }),
-        ...(hasHandledError && { hasHandledError }),
+        ...(operation.ending === 'refusal' && { isRefused: true }),
+        ...(error !== undefined && this.#isExpected(error) && { isExpected: true }),
       });
     } catch (cause) {
       this.#failRun(cause);
@@ -753,74 +758,51 @@ export class Load {
     return true;
   }
 
-  /**
-   * Passes the outcomes of an operation and of its requests to {@link LoadRequest.working}. Returns whether the client
-   * has overcome an error, which the history would not show.
-   */
-  #track(operation: Operation, invokedAt: number, type: Outcome, output: unknown, error = ''): boolean {
-    const { working, hasProperties } = this.#request;
-    const { f, node, process, key, value, isRead, isRefused, details } = operation;
-    const endedAt = this.#time.now();
-    const isAnswered = type === 'ok' || (isRefused && details?.isProperAnswer === true);
-    const failure: AttemptFailure | undefined = isAnswered
-      ? this.#fruitless(f, output)
-      : { kind: isRefused ? 'refusal' : 'error', message: error };
-    // A node that has lost its role may still serve the transactions that only read.
-    const isReadOnly = !isRead && writtenKeys(key, value).length === 0;
+  #invokedAt({ deadline }: Operation): number {
+    return deadline - this.#request.deadlineMs * 1e6;
+  }
+
+  /** Counts how an operation and its requests have ended. */
+  #track(operation: Operation, type: Outcome, output: unknown, error = ''): void {
+    const { steady, hasProperties } = this.#request;
+    const { f, node, isRead, details } = operation;
+    const [invokedAt, endedAt] = [this.#invokedAt(operation), Math.min(this.#time.now(), operation.deadline)];
+    const isAnswered = type === 'ok' || (operation.ending === 'refusal' && details?.isProperAnswer === true);
     this.#reportEnd(operation, output, isAnswered ? undefined : error);
-    working.add({
-      name: isReadOnly ? `${f} without writes` : f,
-      node,
-      invokedAt,
-      endedAt,
-      failure,
-      isWrite: !isRead && !isReadOnly,
-      process: isRead || isReadOnly || type === 'info' ? undefined : process,
-      // An application's keys are used only a few times, and its actions may compete for them.
-      key: isRead || hasProperties ? undefined : key,
-      value: isRead ? undefined : value,
-      // A compare-and-set whose comparison fails does not show that the store can still write.
-      features:
-        !isRead && !hasProperties && (output === true || !isAnswered)
-          ? [`calls of ${f} that did not return false`]
-          : undefined,
-    });
-    if (details) this.#errors.uses(f, details.usedServices);
-    let hasHandledError = false;
+    const message = isAnswered ? this.#whyFruitless(f, output) : error;
+    const ending = isAnswered ? (message === undefined ? 'answer' : 'refusal') : operation.ending;
+    // A node that has lost its role may still serve the transactions that only read.
+    const access = accessOf(operation);
+    const name = hasProperties ? `“${f}”` : access === 'read' && !isRead ? `${f} without writes` : f;
+    // An application's keys are used only a few times, and its actions may compete for them.
+    const key = access === 'write' && !hasProperties ? operation.key : undefined;
+    steady.add({ name, node, invokedAt, endedAt, ending, message, access, key });
     for (const request of details?.requests ?? []) {
-      const { failure: given } = request;
-      const own = given && this.#isExpected(given.message) ? { ...given, kind: 'refusal' as const } : given;
-      working.add({ ...request, invokedAt, endedAt, failure: own, isRequest: true });
-      if (!isAnswered || own?.kind !== 'error') continue;
-      this.#errors.handled({
-        what: f,
-        node: request.node,
-        time: invokedAt,
-        until: endedAt,
-        message: own.message,
-      });
-      hasHandledError = true;
+      const isDeclared = request.message !== undefined && this.#isExpected(request.message);
+      const isUndeclared = request.ending === 'refusal' && !isDeclared;
+      const own = { ...request, ending: isDeclared ? 'refusal' : request.ending } as const;
+      steady.add({ ...own, name: `the requests of “${f}”`, invokedAt, endedAt, isUndeclared });
+      this.#errors.ofRequest({ what: f, time: invokedAt, until: endedAt }, own, error);
     }
-    return hasHandledError;
   }
 
   /** Calls {@link LoadRequest.onEnd}. `error` is undefined if the operation has succeeded. */
-  #reportEnd({ node, key, value, isRead, deadline }: Operation, output: unknown, error?: string): void {
-    const { onEnd, deadlineMs } = this.#request;
+  #reportEnd(operation: Operation, output: unknown, error?: string): void {
+    const { onEnd } = this.#request;
     if (onEnd === undefined) return;
-    const access = isRead || writtenKeys(key, value).length === 0 ? 'read' : 'write';
+    const access = accessOf(operation);
     // A write that may have changed nothing, such as a failed comparison or a deletion, does not show that the system can
     // still store data.
-    if (access === 'read' || error !== undefined || hasChanged({ input: value, output }))
-      onEnd(access, node, deadline - deadlineMs * 1e6, error);
+    if (access === 'read' || error !== undefined || hasChanged({ input: operation.value, output }))
+      onEnd(access, operation.node, this.#invokedAt(operation), error);
   }
 
   /** A consumer that no longer receives anything does not work, and neither does a queue that cancels no job. */
-  #fruitless(f: string, output: unknown): AttemptFailure | undefined {
+  #whyFruitless(f: string, output: unknown): string | undefined {
     const { takes, withdrawal } = this.#request;
-    if (f === withdrawal) return output === false ? NOT_WITHDRAWN : undefined;
+    if (f === withdrawal) return output === false ? 'the queue declined it' : undefined;
     const isEmpty = output === null || (Array.isArray(output) && output.length === 0);
-    return isEmpty && takes?.includes(f) ? NOTHING_RECEIVED : undefined;
+    return isEmpty && takes?.includes(f) ? 'the consumer received nothing' : undefined;
   }
 
   #failRun(cause: unknown): void {

@@ -1,32 +1,27 @@
+import type { CallDetails, CallEnding } from '../client.ts';
 import { soundsLikeDamage } from '../support/error-kinds.ts';
 import { isMistake, isViolation, withCauses } from '../support/inspect-error.ts';
 import type { Time } from '../time.ts';
 import { isNotApplied } from './operation.ts';
 import { explain, messageOf } from './timeout.ts';
-import { CONNECT } from './working-operations.ts';
+import { CONNECT } from './steady-state.ts';
 
-/** The number of calls that must fail in the same way before the run is aborted. */
-const LEAST_CALLS = 50;
-/**
- * Operations may fail for this long at the start without ending the run, because the system may still be electing a
- * leader, for example.
- */
-const STARTUP_MS = 5000;
-/**
- * At most this many distinct errors are counted for each kind of operation. A limit is needed because messages may
- * contain unique IDs.
- */
-const MAX_KINDS = 100;
-const MAX_LINES = 5;
-/** At most this many messages are kept for each list of {@link OperationErrors.classified}. */
-const MAX_CLASSIFIED = 5000;
+/** A run is aborted if this many calls fail in the same way, and the system has had this long to start. */
+const HOPELESS = { calls: 50, ns: 5e9 };
+/** These limits are needed because messages may contain unique IDs. */
+const MOST = { kinds: 100, lines: 5, messages: 5000 };
 /** Matches the codes with which Node and `fetch` report that a connection could not be opened or was lost. */
 const CONNECTION_FAILURE = /^(ECONN|EPIPE$|ETIMEDOUT$|E(HOST|NET)UNREACH$|ENOTFOUND$|EAI_AGAIN$|UND_ERR_)/;
 
-/** Returns whether an error says that the system declined an operation in the normal course of its work. */
-export const isNormalRefusal = (error: unknown): boolean =>
-  (isNotApplied(error) || (error instanceof Error && error.name === 'RoutineError')) &&
-  !withCauses(error).some(({ code, unexpected }) => unexpected || CONNECTION_FAILURE.test(String(code)));
+/** Returns how a call with this error has ended, unless the system expects it. Only classes decide that, and never words. */
+export function endingOfError(error: unknown): CallEnding {
+  const all = withCauses(error);
+  if (isMistake(error) || all.some(({ name }) => name === 'Surprise')) return 'surprise';
+  const isRefusal = isNotApplied(error) || all[0]?.['name'] === 'RoutineError';
+  return isRefusal && !all.some(({ code, unexpected }) => unexpected || CONNECTION_FAILURE.test(String(code)))
+    ? 'refusal'
+    : 'outage';
+}
 
 /** An error that the history does not show. It happened between `time` and `until`, which are in nanoseconds. */
 interface HiddenError {
@@ -39,10 +34,7 @@ interface HiddenError {
 }
 
 interface ErrorCount {
-  /**
-   * The first error message of this kind. If the error is caused by a bug in the user's code, the message includes the
-   * source location.
-   */
+  /** The first message of this kind. For a mistake in the user's code, it includes the source location. */
   readonly message: string;
   readonly isMistake: boolean;
   count: number;
@@ -55,10 +47,7 @@ interface OperationCount {
   readonly errors: Map<string, ErrorCount>;
 }
 
-/**
- * Counts the errors of each kind of operation. The counts are used to show users the errors that they can fix, and to
- * abort a run that cannot succeed.
- */
+/** Collects what the history cannot tell about errors, and notices a run that cannot succeed. */
 export class OperationErrors {
   readonly #time: Pick<Time, 'now'>;
   readonly #began: number;
@@ -67,8 +56,8 @@ export class OperationErrors {
   readonly #routine = new Set<string>();
   readonly #hidden: HiddenError[] = [];
   readonly #violating = new Set<string>();
-  readonly #inexcusable = new Set<string>();
-  readonly #usedServices = new Map<string, readonly string[]>();
+  /** The messages of the surprises, each with the status of its response. */
+  readonly #surprises = new Map<string, number | undefined>();
   #ok = 0;
 
   constructor(time: Pick<Time, 'now'>) {
@@ -76,9 +65,8 @@ export class OperationErrors {
     this.#began = time.now();
   }
 
-  /** Counts a successful connection. Connection failures are counted under the operation name `connect`. */
   connected(): void {
-    this.#countOf('connect').ok++;
+    this.#countOf(CONNECT).ok++;
   }
 
   succeeded(f: string): void {
@@ -92,92 +80,76 @@ export class OperationErrors {
     const kind = messageOf(error).replace(/\d+/g, '0');
     const known = operation.errors.get(kind);
     if (known) known.count++;
-    else if (operation.errors.size < MAX_KINDS)
+    else if (operation.errors.size < MOST.kinds)
       operation.errors.set(kind, { message: explain(error), isMistake: isMistake(error), count: 1 });
   }
 
-  /**
-   * Notes what the history cannot tell about an error that a client threw. `isFail` says whether the operation is
-   * recorded as `fail`.
-   */
+  /** Notes the class of an error that a client threw. `isFail` says whether the operation is recorded as `fail`. */
   classify(error: unknown, isFail: boolean): void {
-    const messages = isViolation(error)
-      ? this.#violating
-      : isNormalRefusal(error)
-        ? !isFail && this.#routine
-        : isFail && this.#unexpected;
-    if (messages && messages.size < MAX_CLASSIFIED) messages.add(messageOf(error));
-    if (
-      (isMistake(error) || (error instanceof Error && error.name === 'Inexcusable')) &&
-      this.#inexcusable.size < MAX_CLASSIFIED
-    )
-      this.#inexcusable.add(messageOf(error));
+    const [ending, message] = [endingOfError(error), messageOf(error)];
+    const usual = ending === 'refusal' ? !isFail && this.#routine : isFail && this.#unexpected;
+    const messages = isViolation(error) ? this.#violating : usual;
+    if (messages && messages.size < MOST.messages) messages.add(message);
+    if (ending === 'surprise') this.#addSurprise(message);
   }
 
-  /**
-   * Notes that a client could not be opened, which the history does not show. A node may refuse its clients for a long
-   * time after a fault, and the recovery check waits for that to end. After the first fault, only errors about damaged
-   * data are therefore noted.
-   */
-  notConnected(node: string, error: unknown, hadFaults: boolean): void {
-    const message = messageOf(error);
-    if (!isViolation(error) && !soundsLikeDamage(message) && (hadFaults || isNormalRefusal(error))) return;
-    if (isViolation(error)) this.classify(error, true);
-    const time = this.#time.now();
-    this.handled({ what: CONNECT, node, time, until: time, message });
+  /** Notes that a client could not be opened. */
+  notConnected(node: string, error: unknown): void {
+    const [message, time] = [messageOf(error), this.#time.now()];
+    if (endingOfError(error) === 'refusal' && !isViolation(error) && !soundsLikeDamage(message)) return;
+    this.classify(error, true);
+    this.#hide({ what: CONNECT, node, time, until: time, message });
   }
 
-  /**
-   * Notes an error that a client has overcome. If there are too many, those in the middle of the run are dropped,
-   * because faults are most likely to explain them.
-   */
-  handled(error: HiddenError): void {
-    if (this.#hidden.push(error) > MAX_CLASSIFIED)
-      this.#hidden.splice(MAX_CLASSIFIED / 4, MAX_CLASSIFIED / 2);
+  /** Notes how a request of an operation has ended. `error` is the operation's own error, which the history shows. */
+  ofRequest(
+    operation: Pick<HiddenError, 'what' | 'time' | 'until'>,
+    { node, ending, message, status }: CallDetails['requests'][number],
+    error: string,
+  ): void {
+    if (message === undefined || (ending === 'refusal' && !soundsLikeDamage(message))) return;
+    if (ending === 'surprise') this.#addSurprise(message, status);
+    if (!error.startsWith(message)) this.#hide({ ...operation, node, message });
   }
 
-  /** Notes the services that an operation has used so far, which determine the faults that can explain its errors. */
-  uses(f: string, services: readonly string[]): void {
-    this.#usedServices.set(f, services);
+  #addSurprise(message: string, status?: number): void {
+    if (this.#surprises.size < MOST.messages)
+      this.#surprises.set(message, status ?? this.#surprises.get(message));
+  }
+
+  /** If there are too many errors, those in the middle of the run are dropped, because faults probably excuse them. */
+  #hide(error: HiddenError): void {
+    if (this.#hidden.push(error) > MOST.messages) this.#hidden.splice(MOST.messages / 4, MOST.messages / 2);
   }
 
   /** Everything that has been noted, as details for the annotation that ends the run. */
-  get classified(): {
-    unexpectedErrors?: string[];
-    routineErrors?: string[];
-    hiddenErrors?: HiddenError[];
-    violatingErrors?: string[];
-    inexcusableErrors?: string[];
-    usedServices?: Record<string, readonly string[]>;
-  } {
+  get classified() {
+    const surpriseErrors = [...this.#surprises].map(([message, status]) => ({ message, status }));
     return {
       ...(this.#unexpected.size > 0 && { unexpectedErrors: [...this.#unexpected] }),
       ...(this.#routine.size > 0 && { routineErrors: [...this.#routine] }),
       ...(this.#hidden.length > 0 && { hiddenErrors: this.#hidden }),
       ...(this.#violating.size > 0 && { violatingErrors: [...this.#violating] }),
-      ...(this.#inexcusable.size > 0 && { inexcusableErrors: [...this.#inexcusable] }),
-      ...(this.#usedServices.size > 0 && { usedServices: Object.fromEntries(this.#usedServices) }),
+      ...(surpriseErrors.length > 0 && { surpriseErrors }),
     };
   }
 
   /**
-   * Returns the reason that the run cannot succeed, if there is one. This is the case if all of the first calls of a
-   * client method have thrown the same programming error, such as a `TypeError`, or if every operation has failed in
-   * the same way for several seconds. The second condition is ignored if `mayBeFault` is true, because a fault could
-   * explain the failures.
+   * Returns why the run cannot succeed, if all calls of a method have had the same programming error, or if all operations
+   * have failed in the same way. The second condition is ignored if `mayBeFault` is true.
    */
   hopeless(mayBeFault: boolean): string | undefined {
     for (const [f, { ok, failed, errors }] of this.#operations) {
       const [error] = errors.values();
-      if (ok === 0 && failed >= LEAST_CALLS && errors.size === 1 && error?.isMistake)
+      if (ok === 0 && failed >= HOPELESS.calls && errors.size === 1 && error?.isMistake)
         return `the first ${failed} calls of the client’s ${f} all failed: ${error.message}`;
     }
     if (mayBeFault || this.#ok > 0) return undefined;
     const operations = [...this.#operations];
     const failed = operations.reduce((sum, [, operation]) => sum + operation.failed, 0);
     const isAlike = operations.every(([, { errors }]) => errors.size <= 1);
-    if (!isAlike || failed < LEAST_CALLS) return undefined;
-    if (this.#time.now() - this.#began < STARTUP_MS * 1e6) return undefined;
+    if (!isAlike || failed < HOPELESS.calls) return undefined;
+    if (this.#time.now() - this.#began < HOPELESS.ns) return undefined;
     return `the first ${failed} operations all failed: ${this.lines.join('; ')}`;
   }
 
@@ -193,7 +165,7 @@ export class OperationErrors {
           .map(({ count, message }) => ({ count, line: `${count} × ${f}: ${message}` })),
       )
       .toSorted((a, b) => b.count - a.count)
-      .slice(0, MAX_LINES)
+      .slice(0, MOST.lines)
       .map(({ line }) => line);
   }
 

@@ -1,5 +1,5 @@
 import type { Key, Operations } from 'knossos-js';
-import type { Call, CallDetails, ChooseForm, Session } from '../client.ts';
+import type { Call, CallDetails, CallEnding, ChooseForm, Session } from '../client.ts';
 import { ExpectedError } from '../errors.ts';
 import { formChooser, usualForm } from '../support/choose-form.ts';
 import type { Afterwards, Invocation } from '../workload.ts';
@@ -40,8 +40,8 @@ export class Operation {
    */
   newSession: number | undefined;
   ended = false;
-  /** True if the system declined the operation in the normal course of its work. */
-  isRefused = false;
+  /** How the call has ended, unless it was answered. An operation that times out keeps the initial value. */
+  ending: CallEnding = 'outage';
   details: CallDetails | undefined;
   #controller: AbortController | undefined;
   #abortedFor: string | undefined;

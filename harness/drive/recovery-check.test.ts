@@ -8,7 +8,7 @@ import { traitsOf } from '../traits.ts';
 import { RecoveryCheck, type RecoveryCheckRequest } from './recovery-check.ts';
 import { basePlan } from './testing/driven.ts';
 import { virtualTime } from './testing/virtual-time.ts';
-import { WorkingOperations } from './working-operations.ts';
+import { SteadyState } from './steady-state.ts';
 
 /**
  * An acknowledged write in the main phase. `seconds` is the time of its invocation, and `name` is the name of the
@@ -82,7 +82,7 @@ async function checked(given: Given) {
     },
     nemesis,
     ...faults,
-    working: new WorkingOperations(faults),
+    steady: new SteadyState(faults),
     runLoad,
     ...given.request,
   } as unknown as RecoveryCheckRequest);
@@ -105,12 +105,12 @@ const after =
 
 test.each<readonly [string, Given, string]>([
   ['it has recovered from an earlier fault', {}, 'no recovery'],
-  ['it recovers after 28 s', { serves: after(28) }, ''],
-  ['it recovers after 32 s', { serves: after(32) }, 'no recovery'],
-  ['it recovers after 32 s on a busy machine', { serves: after(32), slowdown: 2 }, ''],
+  ['it recovers after 58 s', { serves: after(58) }, ''],
+  ['it recovers after 62 s', { serves: after(62) }, 'no recovery'],
+  ['it recovers after 62 s on a busy machine', { serves: after(62), slowdown: 2 }, ''],
   [
     'it recovers within two elections',
-    { serves: after(38), request: { system: { electionSeconds: 20 } } },
+    { serves: after(78), request: { system: { electionSeconds: 40 } } },
     '',
   ],
   ['the machine is overloaded', { slowdown: 17 }, 'checked'],

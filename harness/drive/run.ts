@@ -11,13 +11,12 @@ import { hasElections, intolerancesOf, maxElectionMs } from '../system.ts';
 import type { OperationGenerator } from '../workload.ts';
 import type { WatchedCallbacks } from './callbacks.ts';
 import { ClientPrograms } from './client-programs.ts';
-import { watchConnections } from './connections.ts';
 import { delayDuringFaults, recordConditions } from './simulated-delays.ts';
 import { NodeExits } from './exits.ts';
 import { FinalPhase } from './final-phase.ts';
 import { Load } from './load.ts';
 import { sessionRulesOf } from './sessions.ts';
-import { restoreMembers } from './members.ts';
+import type { RunMembers } from './members.ts';
 import { Triggers } from './triggers.ts';
 import { SuspectNodes } from './suspect-nodes.ts';
 import type { AnnotationArguments } from '../record/annotations.ts';
@@ -36,7 +35,7 @@ import { checksProgress, ProgressCheck } from './progress-check.ts';
 import { RecoveryCheck } from './recovery-check.ts';
 import { messageOf, withTimeout } from './timeout.ts';
 import { RollingUpgrade } from './upgrade.ts';
-import { WorkingOperations } from './working-operations.ts';
+import { SteadyState } from './steady-state.ts';
 
 /** How long the nodes are given to reconnect after the faults are healed, before the final operations begin. */
 const settleMs = 1000;
@@ -107,6 +106,8 @@ export class RunDriver {
   readonly #load: Load;
   readonly #programs: ClientPrograms | undefined;
   readonly #upgrade: RollingUpgrade | undefined;
+  readonly #members: RunMembers | undefined;
+  readonly #steady: SteadyState;
   readonly #recovery: RecoveryCheck;
   readonly #progress: ProgressCheck | undefined;
   readonly #reports = new NodeReports();
@@ -145,6 +146,7 @@ export class RunDriver {
       this.#progress?.onAnnotation(...recorded);
       if (recorded[0] === 'role')
         triggers.happened(`became ${recorded[2].details.role}`, recorded[2].nodes?.[0] ?? '');
+      if (recorded[0] === 'role' && recorded[2].details.role === 'leader') this.#steady.restartControl();
       // Defer the read at the suspect node. A simulated node may have caused this annotation, and the read must not
       // start from within that node's code.
       for (const node of suspects.marked(...recorded)) given.time.after(0, () => this.#load.onSuspect(node));
@@ -197,6 +199,7 @@ export class RunDriver {
         restart: (node) => this.#restart(node),
       });
     const features = featuresOf(request, cluster, (error, during) => recordWrongData(request, error, during));
+    this.#members = request.plan.faults.length > 0 ? features.members : undefined;
     if (checksProgress(request))
       this.#progress = new ProgressCheck({
         ...request,
@@ -246,8 +249,8 @@ export class RunDriver {
     const hadFaults = (): boolean =>
       this.#nemesis.hadFaults || (plan.faults.length > 0 && this.#disturbedUntil > -Infinity);
     const healedAt = (): number => Math.max(this.#disturbedUntil, this.#nemesis.healedAt.at(-1) ?? -Infinity);
-    const working = new WorkingOperations({ hadFaults, healedAt }, workload.hasProperties);
-    given.watchCallbacks?.((attempt) => working.add(attempt));
+    const steady = (this.#steady = new SteadyState({ hadFaults, healedAt }));
+    given.watchCallbacks?.((call) => steady.add(call));
     this.#load = new Load(
       {
         ...request,
@@ -261,7 +264,7 @@ export class RunDriver {
         takes: workload.takes,
         withdrawal: workload.callbacks?.withdrawnBy,
         hasProperties: workload.hasProperties,
-        working,
+        steady,
         expectedErrors: request.system.expectedErrors,
         hadFaults,
         ignoreLateAnswers: new Set(workload.ignoreLateAnswers),
@@ -281,7 +284,7 @@ export class RunDriver {
       ...request,
       nemesis: this.#nemesis,
       programs: this.#programs,
-      working,
+      steady,
       healedAt,
       runLoad: (phase, source) => this.#load.run(phase, source, request.signal),
       stopLoad: () => this.#load.stop(),
@@ -289,13 +292,10 @@ export class RunDriver {
   }
 
   async drive(): Promise<DriveSummary> {
-    const { time, signal, cluster, messageLog, plan, traits } = this.#request;
+    const { time, signal, cluster, messageLog, traits } = this.#request;
     using exits = this.#exits;
     if (this.#request.beforeLoad) await exits.noteKilled();
     const done = new AbortController();
-    // An application's connections show which of its errors a fault can explain.
-    const isWatched = plan.requires.hasProperties && plan.faults.length > 0;
-    const links = isWatched ? watchConnections(this.#request, done.signal) : undefined;
     const observers = Promise.all([
       this.#monitor.run(done.signal),
       messageLog && collectMessages({ ...this.#request, nodes: cluster.nodes, messageLog }, done.signal),
@@ -311,7 +311,6 @@ export class RunDriver {
     await observers;
     await exits.detect(true);
     const loop = await this.#load.close();
-    const connections = await links;
     failure ??= this.#annotate(() => {
       const { recorder } = this.#request;
       for (const line of this.#load.errors) recorder.annotate('errors', line);
@@ -325,7 +324,7 @@ export class RunDriver {
         });
       const { usedOthersSince, classifiedErrors } = this.#load;
       recorder.annotate('phase', 'end', {
-        details: { usedOthersSince, ...classifiedErrors, ...(connections && { connections }) },
+        details: { usedOthersSince, ...classifiedErrors, recoveryCheckedAt: this.#recovery.checkedAt },
       });
     });
     return {
@@ -485,8 +484,7 @@ export class RunDriver {
       // A late message may still ask the cluster to remove a member.
       const lateMs = system.membership && cluster.delays?.pendingMs;
       if (lateMs) await time.sleep(lateMs + settleMs, signal);
-      if (plan.faults.length > 0) await restoreMembers(this.#request, cluster.nodes, log, note);
-      await recover(this.#readiness, cluster.nodes, signal, log, note);
+      await recover(this.#readiness, cluster.nodes, signal, log, note, () => this.#members?.restore(note));
       if (plan.faults.length > 0) await time.sleep(settleMs, signal);
     } catch (error) {
       if (signal.aborted) return;
@@ -494,7 +492,8 @@ export class RunDriver {
       if (!traits.hasVirtualTime && error instanceof EnvironmentError) throw error;
       // Extend the message, so that the system's author knows that the faults had already been healed.
       if (plan.faults.length > 0 && error instanceof Error) {
-        error.message = `the system did not recover after all faults were healed: ${error.message}`;
+        const lost = await this.#members?.disagreement(false);
+        error.message = `the system did not recover after all faults were healed: ${lost ? `${lost}, and ` : ''}${error.message}`;
         this.#recovery.recordFailure(error.message);
       }
       throw error;
@@ -511,6 +510,8 @@ export class RunDriver {
       await recover(this.#readiness, cluster.nodes, signal, log, note).catch((error: unknown) =>
         log({ message: 'a node that crashed did not start again', error: messageOf(error) }),
       );
+    const reason = await this.#members?.disagreement(true);
+    if (reason !== undefined) recorder.annotate('checked', 'members', { details: { reason } });
   }
 
   async #restart(node: Node): Promise<void> {

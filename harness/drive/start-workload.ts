@@ -29,6 +29,7 @@ export async function startWorkload(
       loadMs: (plan.phases[0]?.seconds ?? 0) * 1000,
       assertions,
       hadFaults: () => plan.faults.some(({ atMs }) => atMs * 1e6 <= time.now()),
+      expectedErrors: system.expectedErrors ?? [],
       announce: (progress) => log({ progress }),
       clientLog,
       recordFailure: (what, lastLines) =>

@@ -58,6 +58,22 @@ test.each<readonly [string, Given, string]>([
   ],
   ['an error before a fault', { operations: error(4), faults: [KILL] }, '1 0'],
   ['an error long after a fault', { operations: error(26), faults: [KILL] }, '1 0'],
+  ['the same before the next fault', { operations: error(26), faults: [KILL, { from: 40, to: 41 }] }, '0 0'],
+  [
+    'the same before the recovery',
+    { operations: error(26), faults: [KILL], end: { recoveryCheckedAt: 27e9 } },
+    '0 0',
+  ],
+  [
+    'an error before a recovery without faults',
+    { operations: error(26), end: { recoveryCheckedAt: 27e9 } },
+    '1 0',
+  ],
+  [
+    'a surprise during a fault',
+    { operations: error(10), faults: [KILL], end: { surpriseErrors: [{ message: 'oops' }] } },
+    '1 0',
+  ],
   [
     'the same with slow elections',
     { operations: error(26), faults: [KILL], requires: { electionSeconds: 10 } },
@@ -153,53 +169,21 @@ test.each<readonly [string, Given, string]>([
   ['an error after the machine stood still', { operations: error(20), annotations: [busy(18, 19)] }, '0 0'],
 ])('%s', (_, given, expected) => expect(judged(given)).toBe(expected));
 
-/** An application in which the operation `write` uses only the service `web`. */
-const APPLICATION = {
-  usedServices: { write: ['web'] },
-  connections: [
-    'web api',
-    'api db',
-    'backend web',
-    'backend cache',
-    'worker db',
-    'worker payments',
-    'mailer relay',
-  ],
-};
-const ON_PATH = ['web', 'api', 'db', 'backend', 'cache'];
-const LINKED = [...ON_PATH, 'worker', 'payments'];
-const SERVICES = [...LINKED, 'mailer', 'relay'];
-
-test.each<readonly [string, number, readonly string[]]>([
-  ['POST web/orders returned 500', 0.01, ON_PATH],
-  ['fetch failed: connect ECONNREFUSED', 0.01, ON_PATH],
-  ['POST web/locks/7 returned 500 the block is too large', 0.01, ON_PATH],
-  ['POST web/orders returned 400', 0.01, ON_PATH],
-  ['POST web/orders returned 503', 0.01, LINKED],
-  ['GET web/invoices/500 returned 404', 0.01, LINKED],
-  ['POST web/orders returned 500 SQLITE_BUSY', 0.01, SERVICES],
-  ['POST web/orders returned 500', 2, SERVICES],
-])('only the faults of some services explain “%s” after %d s', (message, seconds, expected) => {
-  const explains = (node: string): boolean =>
-    judged({
-      operations: error(20, message, { seconds }),
-      faults: [{ ...KILL, nodes: [node] }],
-      end: APPLICATION,
-    }) === '0 0';
-  expect(SERVICES.filter(explains)).toEqual(expected);
-});
-
-test.each([
-  [['db api'], '0 0'],
-  [['clients web'], '0 0'],
-  [['worker db', 'db worker'], '1 0'],
-  [['mailer web', 'mailer db'], '1 0'],
-])('a partition affects only the services whose connections it blocks: %j', (cuts, expected) => {
-  const faults = [{ ...KILL, details: { needs: ['cut'], cuts } }];
-  const operations = error(20, 'POST web/orders returned 500');
-  expect(judged({ operations, faults, end: APPLICATION })).toBe(expected);
-  // Without a record of the connections, any fault may have been the cause.
-  expect(judged({ operations, faults, end: { usedServices: APPLICATION.usedServices } })).toBe('0 0');
+test('a declaration matches the errors of its group, and keeps their status', () => {
+  const [group] = groupsOf([
+    {
+      what: 'pay',
+      message: 'POST api1/pay/k7?id=0f3a9c1e-77aa-4bcd returned 403 [no]',
+      from: 0,
+      to: 0,
+      surprise: { status: 403 },
+    },
+  ]);
+  const [, source = ''] =
+    /^`expectedErrors: \[\/(.*)\/\]` .* `accept: \[403\]`/.exec(group?.declaration ?? '') ?? [];
+  const matches = (status: number): boolean =>
+    new RegExp(source).test(`POST api2/pay/k31?id=deadbe3f-0c1d-4eee returned ${status} [no]`);
+  expect([matches(403), matches(401)]).toEqual([true, false]);
 });
 
 test('errors that differ only in numbers and ids are one group', () => {

@@ -73,8 +73,8 @@ test('a pass requires a check after the faults', () => {
   expect(judged(driver, assertion(7, 'always', true)).missing).toEqual([]);
 });
 
-test('a check that fails while no fault is active is a violation, and its output leads to the operation', () => {
-  expect(judged(declared, driver, command(20, 'check', FAILED))).toMatchObject({
+test('a check that fails on the recovered system is a violation, and its output leads to the operation', () => {
+  expect(judged(declared, driver, command(31, 'check', FAILED))).toMatchObject({
     valid: false,
     story: { key: 'k1', operations: [{ f: 'driver' }, { f: 'check' }], otherFaults: [{ name: 'kill' }] },
   });
@@ -90,16 +90,11 @@ test('an exit code during a fault, or after a load that never worked, is neither
   );
 });
 
-test.for<[string, string, number, boolean | 'unknown']>([
-  ['a rate limit', 'curl: (22) The requested URL returned error: 429', 1, 'unknown'],
-  ['one conflict', 'curl: (22) The requested URL returned error: 409', 1, false],
-  ['many conflicts', 'curl: (22) The requested URL returned error: 409', 4, 'unknown'],
-])('a check may have been turned away together with the drivers: %s', ([, message, times, valid]) => {
-  const drivers = Array.from({ length: 8 }, (_, i) =>
-    command(20 + i / 8, 'driver', i < times ? new Error(message) : undefined),
-  );
-  expect(judged(declared, ...drivers, command(20, 'check', FAILED)).valid).toBe(valid);
-  expect(judged(declared, ...drivers, command(25, 'check', FAILED)).valid).toBe(false);
+test('a failed check accuses nobody if it succeeds when it is repeated', () => {
+  for (const failedAt of [20, 31])
+    expect(
+      judged(declared, driver, command(failedAt, 'check', FAILED), command(33, 'check', true)).valid,
+    ).toBe('unknown');
 });
 
 test.for(['command', 'invariant'] as const)(

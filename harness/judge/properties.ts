@@ -9,7 +9,7 @@
  * A rare path of the system is recorded like a `sometimes` assertion, with one annotation for all the log lines that
  * showed it.
  */
-import { isNoAnswer } from '../support/error-kinds.ts';
+import { declarationOf, isNoAnswer, kindOfError } from '../support/error-kinds.ts';
 import { punctuateForeign } from '../support/foreign-sentence.ts';
 import type { Anomaly, History, Key, Operation, Verdict } from 'knossos-js';
 import {
@@ -21,12 +21,11 @@ import {
 import type { Plan } from '../record/plan.ts';
 import { disturbingFaults, recordedFaults } from '../record/recorded-faults.ts';
 import { PROPERTIES, type LeadUp, type PropertyResult } from '../record/result.ts';
-import { soundsLikeComeBackLater } from '../support/error-kinds.ts';
 import type { Evaluation, Probe } from '../workload.ts';
 import type { Checked } from './checked.ts';
 import { operationsOf } from './counterexample.ts';
 import { isEvaluatedByOperations } from './evaluations.ts';
-import { Explanations, type Mishap } from './explanations.ts';
+import { Explanations } from './explanations.ts';
 import { headlineOf, kindOfFailure, problemOf } from './failure-kinds.ts';
 import type { Finding } from './finding.ts';
 import { count, moment, plural } from './operation-phrases.ts';
@@ -40,8 +39,6 @@ export interface JudgedProperties {
   readonly results: readonly PropertyResult[];
   /** Findings that indicate whether the run tested the properties thoroughly enough to pass, one per requirement. */
   readonly findings: readonly Finding[];
-  /** The errors that `judgeErrors` attributes to a fault, although they are of a kind that no fault explains. */
-  readonly unexplained?: readonly Mishap[];
 }
 
 /**
@@ -53,11 +50,7 @@ const LEAST_ACTIONS = 10;
 const MAX_ANOMALIES = 20;
 /** The maximum number of kinds of failure per property in the result. */
 const MAX_KINDS = 5;
-/**
- * A failed check may have been turned away if, within this many nanoseconds of it, more than this share of the driver
- * commands failed too.
- */
-const TURNED_AWAY = { ns: 1e9, share: 0.25 };
+const ACCEPT = ' If the function should get such a response, list its status in the request’s `accept`.';
 /** An overloaded machine may have left a backlog if it ended at most this long before the final phase, in nanoseconds. */
 const BACKLOG_NS = 10e9;
 /** An overload that lasts no longer than this is ignored, in nanoseconds. */
@@ -97,10 +90,7 @@ interface Tally extends Declaration {
   readonly finalNodes: Map<string, boolean>;
 }
 
-/**
- * Judges the properties of a history. This takes time linear in its length, and as much again for each check command that
- * has failed during the load. Returns undefined if the history has no properties.
- */
+/** Judges the properties of a history, in time linear in its length. Returns undefined if the history has none. */
 export function checkProperties(
   history: History,
   annotations: readonly Annotation[],
@@ -113,7 +103,7 @@ export function checkProperties(
   const results = tallies.map((tally, i) => resultOf(tally, run, anomalies[i]?.[0]));
   const parts = results.flatMap((result, i) => verdictOf(result, anomalies[i] ?? []) ?? []);
   const findings = plan?.requires.hasProperties ? findingsOf(run, plan.requires) : [];
-  const common = { results, findings, unexplained: plan?.requires.hasProperties ? run.wronglyExcused : [] };
+  const common = { results, findings };
   if (parts.length === 0) return common;
   const all = anomalies.flat();
   const valid = all.length > 0 ? false : parts.every((part) => part.valid === true) || 'unknown';
@@ -146,6 +136,8 @@ export const runsCommands = (
   properties: readonly Pick<Declaration, 'source'>[],
 ): boolean => hasProperties === true && !properties.some(({ source }) => source === 'invariant');
 
+const seriesOf = ({ f, input }: Operation): string => `${f} ${(Object(input) as { via?: string }).via}`;
+
 const firstFailure = ({ failures }: Tally): number => failures[0]?.time ?? Infinity;
 
 /** Collects everything that a history records about its properties. */
@@ -159,12 +151,10 @@ class Evaluations {
   readonly hadFaults: boolean;
   /** The time at which the first fault began, in nanoseconds. */
   readonly firstFault: number;
-  /** The operations that ended with a programming error, or with another error that no fault explains. */
-  readonly inexcusable: readonly Operation[];
   readonly explanations: Explanations;
   /** How the machine was overloaded while the system had to catch up. */
   readonly overload: Overload | undefined;
-  /** The last evaluation of each property. */
+  /** The last evaluation of each property, at each node at which it was run. */
   readonly #last: ReadonlyMap<string, Operation>;
   readonly #checks = new Map<string, Tally>();
 
@@ -197,50 +187,19 @@ class Evaluations {
     const operations = this.#checks.size > 0 || requires?.hasProperties ? [...history] : [];
     this.actions = operations.filter(({ f }) => !this.isCheck(f));
     this.actionsByKey = Map.groupBy(this.actions, ({ key }) => key);
-    this.#last = new Map(operations.map((operation) => [operation.f, operation]));
-    const inexcusable = new Set(annotationsNamed(annotations, 'phase').at(-1)?.details?.inexcusableErrors);
-    this.inexcusable = operations.filter(
-      ({ error }) => error !== undefined && inexcusable.has(error) && !this.explanations.isExpected(error),
-    );
+    this.#last = new Map(operations.map((operation) => [seriesOf(operation), operation]));
     const isLoadBroken = this.actions.length > 0 && this.actions.every(({ outcome }) => outcome !== 'ok');
     for (const operation of operations) this.#add(operation, isLoadBroken);
-  }
-
-  /** The {@link inexcusable} errors that happened close to a fault. */
-  get wronglyExcused(): readonly Mishap[] {
-    return this.inexcusable
-      .map(({ f, error = '', node, callTime }) => ({
-        what: f,
-        message: error,
-        node,
-        from: callTime,
-        to: callTime,
-      }))
-      .filter((mishap) => this.explanations.explains(mishap));
   }
 
   isCheck(f: string): boolean {
     return this.#checks.has(f);
   }
 
-  /**
-   * Returns whether a check may have failed only because the system was unavailable. After the faults, a failed check
-   * is repeated, and its failure is conclusive if the last execution fails too.
-   */
-  #mayBeUnavailability({ f, callTime, returnTime }: Operation): boolean {
-    if (callTime < this.finalPhase)
-      return (
-        this.explanations.hasFaultCloseTo({ from: callTime, to: returnTime }) ||
-        this.#wereDriversTurnedAway(callTime - TURNED_AWAY.ns, returnTime + TURNED_AWAY.ns)
-      );
-    const { outcome, output, callTime: lastCall } = this.#last.get(f) as Operation;
-    return lastCall > callTime && (outcome !== 'ok' || output === true);
-  }
-
-  #wereDriversTurnedAway(from: number, to: number): boolean {
-    const ended = this.actions.filter(({ returnTime }) => from <= returnTime && returnTime <= to);
-    const errors = ended.flatMap(({ error }) => error ?? []);
-    return errors.some(soundsLikeComeBackLater) || errors.length > TURNED_AWAY.share * ended.length;
+  /** Returns whether a check command has failed on the recovered system, and still did so when it was last repeated. */
+  #isConfirmed(failed: Operation): boolean {
+    const { outcome, output } = this.#last.get(seriesOf(failed)) as Operation;
+    return failed.callTime >= this.finalPhase && outcome === 'ok' && output !== true;
   }
 
   #add(operation: Operation, isLoadBroken: boolean): void {
@@ -257,11 +216,11 @@ class Evaluations {
         violated,
         lastLines,
         requests,
-        isDoubtful: wasCutOff,
+        isDoubtful: mayBeSpoiled,
       } = Object(output) as Partial<Exclude<Evaluation, true>>;
       // An exit code does not distinguish a violated rule from an unreachable service.
       const isDoubtful =
-        tally.source === 'command' && (wasCutOff || isLoadBroken || this.#mayBeUnavailability(operation));
+        tally.source === 'command' && (mayBeSpoiled || isLoadBroken || !this.#isConfirmed(operation));
       const failure = { time: returnTime, operation: id, key, seen: String(violated), lastLines, requests };
       if (isDoubtful) return void tally.doubtful.push(failure);
       // A brief overload does not matter if it has left the system most of the time that the check allows.
@@ -422,7 +381,7 @@ function findingsOf(run: Evaluations, requires: Plan['requires']): Finding[] {
     finding(
       `each ${noun} succeeded`,
       neverOk !== '' && `${neverOk} never succeeded in ${plural(calls.length, 'call')}`,
-      lastError(calls),
+      `${commonError(calls)}${isCommands ? '' : ACCEPT}`,
       // If there were only a few calls, all of them may have coincided with faults.
       calls.length >= LEAST_ACTIONS,
     ),
@@ -431,16 +390,15 @@ function findingsOf(run: Evaluations, requires: Plan['requires']): Finding[] {
       finding(
         'every check had a clear result',
         doubt &&
-          `${doubt.name} failed at ${moment(doubt.time / 1e9)}, possibly because a service was unavailable`,
-        ` At that time, ${doubt?.seen}. If a check cannot reach a service, the last thing that it prints should be that error.`,
+          `${doubt.name} failed at ${moment(doubt.time / 1e9)}, but that failure could not be confirmed on the recovered system`,
+        ` At that time, ${doubt?.seen}. If a check cannot get its data, it should exit with a code other than 1.`,
       ),
     finding(
       'properties were checked after the faults',
       whyUnchecked(open, run),
-      lastError(open?.errors ?? []),
+      `${commonError(open?.errors ?? [])}${isCommands || !open?.errors.length ? '' : ACCEPT}`,
       open !== undefined,
     ),
-    inexcusableFinding(run, isCommands),
     !isCommands &&
       finding(
         `at least ${LEAST_ACTIONS} actions succeeded`,
@@ -476,27 +434,14 @@ function probeFinding(probes: readonly Operation[], { hadFaults, explanations }:
     outcome !== 'ok' && !explanations.isExpected(error);
   const calls = series.find((all) => isStuck(all.at(-1) as Operation)) ?? [];
   const { action, oldKey } = (calls[0]?.input ?? {}) as Partial<Probe>;
-  const advice =
-    oldKey === undefined
-      ? ' If the application may end a session, make the action log in again.'
-      : ' If that is a proper answer, as for something that has expired, make the action throw NotApplied.';
+  const logIn =
+    oldKey === undefined ? ' If the application may end a session, make the action log in again.' : '';
+  const advice = ` If that is normal, declare ${declarationOf(calls.at(-1)?.error ?? '')}.${logIn}`;
   return finding(
     'old keys and sessions worked in the end',
     action !== undefined &&
-      `${action} no longer worked for ${oldKey ?? 'an old session'} after the ${hadFaults ? 'faults' : 'load'} had ended`,
-    ` It was called ${plural(calls.length, 'time')}.${lastError(calls)}${advice}`,
-  );
-}
-
-function inexcusableFinding({ inexcusable }: Evaluations, isCommands: boolean): Finding {
-  const [first] = inexcusable;
-  const times = plural(inexcusable.filter(({ f }) => f === first?.f).length, 'time');
-  return finding(
-    isCommands ? 'commands reported no problems' : 'actions and invariants had no errors of their own',
-    first && `“${first.f}” failed ${times} in a way that a fault does not explain`,
-    isCommands
-      ? ` At ${moment((first?.callTime ?? 0) / 1e9)}, it ${first?.error}. If only a request has failed, a driver should print that error, or exit with a code other than 1.`
-      : ` The first error was “${first?.error}”. Either the function has a bug, or the system gave it unexpected data. If the error is normal, list it in the system’s \`expectedErrors\`.`,
+      `${action} did not work for ${oldKey ?? 'an old session'} after the ${hadFaults ? 'faults' : 'load'} had ended`,
+    ` It was called ${plural(calls.length, 'time')}.${commonError(calls)}${advice}`,
   );
 }
 
@@ -515,15 +460,15 @@ function whyUnchecked(open: Tally | undefined, run: Evaluations): string | false
   return `“${open.name}” could not be evaluated after the ${run.hadFaults ? 'faults' : 'load'} had ended${which}`;
 }
 
-function lastError(operations: readonly Operation[]): string {
-  const error = operations.at(-1)?.error;
+function commonError(operations: readonly Operation[]): string {
+  const kinds = Map.groupBy(
+    operations.flatMap(({ error }) => error ?? []),
+    kindOfError,
+  );
+  const error = [...kinds.values()].toSorted((a, b) => b.length - a.length)[0]?.at(-1);
   if (error === undefined) return '';
-  const advice = isNoAnswer(error)
-    ? ' If it needs more time, raise --deadline.'
-    : /\b429\b/.test(error)
-      ? ' If that is a rate limit, raise it for the test, or lower --rate.'
-      : '';
-  return ` The last error was “${error}”.${advice}`;
+  const advice = isNoAnswer(error) ? ' If it needs more time, raise --deadline.' : '';
+  return ` The most common error was “${error}”.${advice}`;
 }
 
 const finding = (

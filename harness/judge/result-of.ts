@@ -45,7 +45,7 @@ export function resultOf(judged: ResultInput): Result {
   // A faulty client may have recorded results that the system never returned, so the checks say nothing about the
   // system.
   const found = cutShort?.faultyClient ? [] : judged.checks;
-  const unexplained = [...(statistics.judgedErrors?.unexplained ?? []), ...(properties?.unexplained ?? [])];
+  const unexplained = statistics.judgedErrors?.unexplained ?? [];
   const explained = statistics.judgedErrors?.explained ?? [];
   const evidence = [
     ...statisticsProblems,
@@ -138,7 +138,7 @@ export function resultOf(judged: ResultInput): Result {
     evidence: evidence.map(({ what, required, seen, enough }) => ({ what, required, seen, enough })),
     ...(statistics.errors.length > 0 && { errors: statistics.errors }),
     ...(unexplained.length > 0 && { unexplained: groupsOf(unexplained) }),
-    ...(explained.length > 0 && { explained: groupsOf(explained) }),
+    ...(explained.length > 0 && { explained: groupsOf(explained, 'smallest') }),
     ...(statistics.lastOutput && { lastOutput: statistics.lastOutput }),
     ...(statistics.versions && { versions: statistics.versions }),
     metrics: { ...statistics.metrics, checkMs },

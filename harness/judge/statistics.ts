@@ -160,7 +160,6 @@ export function statistics<Options>(
       deadlineMs,
       ignoreLateAnswers: workload.ignoreLateAnswers,
       callbacks: workload.callbacks,
-      keepsExplained: requires.hasProperties,
     }),
     health,
     metrics: { ...found.metrics, ...stallMetrics(annotations, health) },
@@ -298,7 +297,7 @@ function recordedViolation(annotation: AnnotationNamed<'violation'>): RecordedVi
 }
 
 /** The checks during a run that have no result only if the system did not settle after the faults. */
-const SUSPICIOUS = new Set(['recovery', 'growth', 'end state', 'stored data', 'upgrade']);
+const SUSPICIOUS = new Set(['recovery', 'growth', 'members', 'end state', 'stored data', 'upgrade']);
 
 function recordedCheck({
   what,

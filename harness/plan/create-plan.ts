@@ -1,3 +1,4 @@
+import { CONTROL } from '../workload.ts';
 import { UsageError } from '../errors.ts';
 import { APPLICATION_VARIANTS, linkIn } from '../fault.ts';
 import { CLIENTS } from '../runtime.ts';
@@ -77,6 +78,8 @@ export function createPlan(request: PlanRequest): Plan {
   // they can add operations.
   if (request.nemesis === undefined && rate !== 'max')
     requireReached(request.onlyOperations ?? [], (rate * ms) / 1000);
+  const controlMs = request.waitsForControl && rate !== 'max' ? (1000 * CONTROL.operations) / rate : 0;
+  const delayMs = Math.max(0, Math.round(Math.min(controlMs, CONTROL.ms)) - (schedule[0]?.atMs ?? Infinity));
   return {
     format: 'labrys/plan@3',
     run: runId(request.now, system.name, workload.name, request.seed),
@@ -96,13 +99,15 @@ export function createPlan(request: PlanRequest): Plan {
     runtime: request.runtime,
     nodes: system.nodeNames?.(nodes) ?? Array.from({ length: nodes }, (_, i) => `n${i + 1}`),
     clients: request.clients ?? defaults.clients,
-    phases: phases(rate, ms, schedule.length > 0, workload.finalWaitMs, request.onlyOperations).map((phase) =>
-      finishesRound && phase.name === 'main' ? { ...phase, finishesRound } : phase,
+    phases: phases(rate, ms + delayMs, schedule.length > 0, workload.finalWaitMs, request.onlyOperations).map(
+      (phase) => (finishesRound && phase.name === 'main' ? { ...phase, finishesRound } : phase),
     ),
     // With `mix`, the seed determines for each fault whether it may take down a majority.
     quorum: request.quorum ?? 'mix',
     outages: request.outages && schedule.length > 0,
-    faults: withTurns(schedule).filter(({ number }) => onlyFaults?.includes(number) ?? true),
+    faults: withTurns(schedule)
+      .filter(({ number }) => onlyFaults?.includes(number) ?? true)
+      .map((fault) => ({ ...fault, atMs: fault.atMs + delayMs })),
     requires: {
       ...requirements,
       allowCrashes: request.allowCrashes,

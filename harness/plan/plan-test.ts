@@ -53,6 +53,7 @@ export function planTest(test: TestSelection): Plan {
     forms: settings.forms,
     workload: describeWorkload(load, time),
     clients: options.clients ?? pace?.clients,
+    waitsForControl: pace?.waitsForControl,
     deadline: options.deadline ?? pace?.deadlineMs,
     models: load.models.length > 0 ? load.models : undefined,
     promisesLinearizability: load.promisesLinearizability || undefined,

@@ -36,6 +36,8 @@ export interface PlanRequest extends Omit<TestOptions, keyof Resolved | 'workloa
   readonly faults: readonly PossibleFault[];
   /** Whether to inject each fault once on its own before mixing them. */
   readonly oneByOne?: boolean;
+  /** See {@link Workload.pace}. */
+  readonly waitsForControl?: boolean | undefined;
   /** Whether the system reports its leaders. */
   readonly hasLeader?: boolean;
   readonly requires?: Partial<Plan['requires']>;

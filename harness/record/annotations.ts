@@ -133,20 +133,15 @@ const anyAnnotation = v.variant('name', [
       /** The messages of the errors that a client threw as a `Violation`. It is set only for the phase `end`. */
       violatingErrors: v.optional(list(string)),
       /**
-       * The messages of programming errors, such as a `TypeError`, and of errors that were thrown as `Inexcusable`.
-       * It is set only for the phase `end`.
-       */
-      inexcusableErrors: v.optional(list(string)),
-      /**
-       * Maps each action, invariant or script of an application to the services that it has used. It is set only for the phase
+       * The errors that no fault excuses, each with the status of its response if it has one. It is set only for the phase
        * `end`.
        */
-      usedServices: v.optional(mapOf(list(string))),
+      surpriseErrors: v.optional(list(record({ message: string, status: v.optional(number) }))),
       /**
-       * The TCP connections that were seen between the services of an application. For example, `api db` means that api
-       * has connected to db. It is set only for the phase `end` of a run with faults.
+       * The time in nanoseconds at which the check of the recovery came to a result, if it did. It is set only for the phase
+       * `end`.
        */
-      connections: v.optional(list(string)),
+      recoveryCheckedAt: v.optional(number),
     }),
   }),
   // These three annotations record that a fault was injected, found no target, or was healed.

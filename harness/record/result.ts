@@ -220,6 +220,8 @@ export const ErrorGroup = record({
   nodes: list(string),
   /** The time of the first error, in seconds since the run began. */
   first: number,
+  /** For an error that prevents a pass, the declaration that would allow it, and where that belongs. */
+  declaration: v.optional(string),
 });
 export type ErrorGroup = TypeOf<typeof ErrorGroup>;
 
@@ -359,8 +361,8 @@ export const Result = record({
    */
   unexplained: v.optional(list(ErrorGroup)),
   /**
-   * In a test of an application, the errors that a fault or a declaration explains, grouped in the same way. Labrys does
-   * not know how a fault causes an error, so a bug may be among them.
+   * The ten rarest kinds of outage that the faults excuse, rarest first. Labrys does not know how a fault causes an error, so
+   * a bug may be among them.
    */
   explained: v.optional(list(ErrorGroup)),
   /**

@@ -507,18 +507,28 @@ const describeGroup = ({ count, operations, message }: ErrorGroup): string =>
  */
 function errorLines({ verdict, errors = [], unexplained = [] }: Result, paint: Paint): string[] {
   if (verdict === 'could-not-run') return [];
-  const others = unexplained
-    .filter(({ message }) => !errors.some((line) => line.includes(message)))
-    .map(describeGroup);
-  return [...errors, ...others].map((line) => `  ${paint('yellow', '!')} ${escapeControls(line)}`);
+  const others = errors.filter((line) => !unexplained.some(({ message }) => line.includes(message)));
+  const mark = (line: string): string => `  ${paint('yellow', '!')} ${escapeControls(line)}`;
+  return [
+    ...others.map(mark),
+    ...unexplained.flatMap((group) => [
+      mark(errors.find((line) => line.includes(group.message)) ?? describeGroup(group)),
+      ...(group.declaration ? [`    To allow it, declare ${escapeControls(group.declaration)}.`] : []),
+    ]),
+  ];
 }
+
+/** The number of kinds of excused error that the terminal lists. */
+const MOST_EXCUSED = 5;
 
 /** Lists the errors that did not prevent a pass, because only their author can tell whether they are harmless. */
 function explainedErrors({ verdict, explained }: Result, paint: Paint, width: number): string[] {
   if (verdict !== 'pass' || explained === undefined) return [];
   return [
-    'Errors that were expected, or were attributed to a nearby fault:',
-    ...explained.map((group) => `  ${truncate(escapeControls(describeGroup(group)), 2 * width)}`),
+    'The rarest errors that the faults excuse:',
+    ...explained
+      .slice(0, MOST_EXCUSED)
+      .map((group) => `  ${truncate(escapeControls(describeGroup(group)), 2 * width)}`),
   ].map((line) => `  ${paint('dim', line)}`);
 }
 

@@ -13,6 +13,8 @@ export interface ShopRow {
   readonly verdict: RunVerdict;
   /** A pattern that the verdict's sentence must match, so that the verdict is right for the right reason. */
   readonly says?: RegExp;
+  /** True if the shop is broken, but passes. docs/limitations.md says what catches it. */
+  readonly isMissed?: true;
   /** True if the database is killed and restarted during the test. */
   readonly restarts?: true;
   /** The options for other faults. */
@@ -58,14 +60,14 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about: 'After the database has restarted, one of two API servers never accepts an order again.',
     restarts: true,
     verdict: 'undecided',
-    says: /order did not succeed at api2 .* returned 500/,
+    says: /errors still occurred.* api2\S+ returned 500/,
   },
   {
     behavior: 'stays-locked',
     about: 'After the database has restarted, every order gets 409.',
     restarts: true,
     verdict: 'undecided',
-    says: /order did not succeed .* returned 409/,
+    says: /“order” failed in .* returned 409/,
   },
   {
     behavior: 'payments-stay-down',
@@ -73,7 +75,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about: 'After the database has restarted, orders work again, but paying for an order does not.',
     restarts: true,
     verdict: 'undecided',
-    says: /pay did not succeed .* returned 502/,
+    says: /errors still occurred.* returned 502/,
   },
   {
     behavior: 'half-forbidden',
@@ -87,14 +89,14 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about: 'After the database has restarted, every third read gets 500 for good.',
     restarts: true,
     verdict: 'undecided',
-    says: /no fault explains.* returned 500/,
+    says: /errors still occurred.* returned 500/,
   },
   {
     behavior: 'reads-stay-flaky',
     about: 'The same happens after the database has crashed on its own, which the test allows.',
     crashes: true,
     verdict: 'undecided',
-    says: /no fault explains.* returned 500/,
+    says: /errors still occurred.* returned 500/,
   },
   {
     behavior: 'reads-stay-flaky',
@@ -102,7 +104,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about: 'The same happens after a restart, and the invariant repeats its request until it succeeds.',
     restarts: true,
     verdict: 'undecided',
-    says: /no fault explains.* returned 500/,
+    says: /errors still occurred.* returned 500/,
   },
   {
     behavior: 'writes-stay-flaky',
@@ -119,7 +121,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
       'After the database has restarted, seven of eight orders get 429 for good, however slowly they come.',
     restarts: true,
     verdict: 'undecided',
-    says: /only 2 operations per second.* returned 429/,
+    says: /“order” failed in .* returned 429/,
   },
   {
     behavior: 'stays-in-maintenance',
@@ -127,12 +129,12 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about: 'After the database has restarted, every order is redirected to a page that returns 200.',
     restarts: true,
     verdict: 'undecided',
-    says: /redirected to \/maintenance/,
+    says: /“order” failed in .* to \/maintenance/,
   },
   {
     behavior: 'brief-maintenance',
     workload: 'receipts',
-    about: 'The same happens for only a second.',
+    about: 'The same happens for only a second. The redirect is listed in `expectedErrors`.',
     restarts: true,
     verdict: 'pass',
   },
@@ -147,22 +149,22 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     behavior: 'glitches-500',
     about: 'Some orders get 500 at once, while only a worker that shares the database is being killed.',
     faults: beside('kill:@worker'),
-    verdict: 'undecided',
-    says: /no fault explains.* returned 500/,
+    verdict: 'pass',
+    isMissed: true,
   },
   {
     behavior: 'glitches-503',
     about: 'Some orders get 503 at once, while only a service that talks to nobody is being paused.',
     faults: beside('pause:@mailer'),
-    verdict: 'undecided',
-    says: /no fault explains.* returned 503/,
+    verdict: 'pass',
+    isMissed: true,
   },
   {
     behavior: 'glitches-503',
     about: 'The same happens while that service is cut off from the others.',
     faults: beside('partition:@mailer'),
-    verdict: 'undecided',
-    says: /no fault explains.* returned 503/,
+    verdict: 'pass',
+    isMissed: true,
   },
   {
     behavior: 'needs-worker',
@@ -180,7 +182,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     behavior: 'one-is-locked',
     about: 'One of two API servers answers 409 to every order.',
     verdict: 'undecided',
-    says: /the table is locked/,
+    says: /failed in .* at api2.* the table is locked|failed in .* at api2.*"the table is locked"/,
   },
   {
     behavior: 'garbles',
@@ -188,7 +190,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about: 'Just after a restart, the shop responds with 200 and a body that is not JSON.',
     restarts: true,
     verdict: 'undecided',
-    says: /could not parse the response/,
+    says: /Unexpected end of JSON input.* surprise/,
   },
   {
     behavior: 'one-has-no-route',
@@ -227,7 +229,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about: 'The same happens with 500, after which a client begins a new session.',
     restarts: true,
     verdict: 'undecided',
-    says: /order no longer worked for an old session .* returned 500/,
+    says: /order did not work for an old session .* returned 500/,
   },
   {
     behavior: 'accounts-stay-locked',
@@ -236,7 +238,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
       'After a restart, the first of an action’s two writes gets 409 for good, and the action ignores it.',
     restarts: true,
     verdict: 'undecided',
-    says: /POST \/accounts\/… in “order” did not succeed .* returned 409/,
+    says: /accounts.* returned 409/,
   },
   {
     behavior: 'shard-stays-locked',
@@ -244,17 +246,17 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about: 'After a restart, the orders on half of the keys get 423 for good.',
     restarts: true,
     verdict: 'undecided',
-    says: /order still failed in .* returned 423/,
+    says: /“order” failed in .* returned 423/,
   },
   ...['coupons', 'coupon-checks'].flatMap((workload, i) => {
-    const test = `${i === 0 ? 'An action' : 'An invariant'} redeems a coupon three times, and its last response is always 409`;
+    const test = `${i === 0 ? 'An action' : 'An invariant'} redeems a coupon three times, and accepts the 409 of the repetitions`;
     return [
       { behavior: 'plain', workload, about: `${test}.`, verdict: 'pass' as const },
       {
         behavior: 'redeems-twice',
         workload,
         about: `${test}, but the second one is sometimes 201.`,
-        verdict: 'undecided' as const,
+        verdict: 'violation' as const,
         says: /it was redeemed 2 times/,
       },
     ];
@@ -262,15 +264,13 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
   {
     behavior: 'conflicts',
     workload: 'hasty',
-    about:
-      'Every fifth order gets 409. The action ignores that and expects the order, which must not accuse the shop.',
-    verdict: 'undecided',
-    says: /returned 409 .* which may be why/,
+    about: 'Every fifth order gets 409. The action is not prepared for that, and expects the order.',
+    verdict: 'pass',
   },
   {
     behavior: 'conflicts',
     workload: 'careful',
-    about: 'The same happens, and the action expects the order only if it was accepted.',
+    about: 'The same happens, and the action accepts 409, and expects the order only after 200.',
     verdict: 'pass',
   },
   {
@@ -278,8 +278,8 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     workload: 'careful',
     about:
       'The same happens, but the refused orders are stored. The assertion compares only two truth values.',
-    verdict: 'undecided',
-    says: /returned 409/,
+    verdict: 'violation',
+    says: /expected true, but got false|false == true/,
   },
   {
     behavior: 'stores-refused',
@@ -322,16 +322,16 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     workload: 'mutations',
     about: 'The same happens, and the response with the wrong data also reports an unrelated error.',
     restarts: true,
-    verdict: 'undecided',
-    says: /expected 1, but got 2/,
+    verdict: 'pass',
+    isMissed: true,
   },
   {
     behavior: 'denies-orders',
     workload: 'queries',
     about: 'Just after a restart, the list of errors says that a confirmed order was not found.',
     restarts: true,
-    verdict: 'undecided',
-    says: /Order not found/,
+    verdict: 'pass',
+    isMissed: true,
   },
   {
     behavior: 'starts-cold',
@@ -339,7 +339,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about: 'Just after a restart, a new order cannot be found, and the action returns that 404.',
     restarts: true,
     verdict: 'undecided',
-    says: /after its write was accepted, .* returned 404/,
+    says: /it returned the response .* returned 404/,
   },
   {
     behavior: 'vouchers-stay-refused',
@@ -347,21 +347,21 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about: 'After a restart, the one checkout in eight that uses a voucher gets 409 for good.',
     restarts: true,
     verdict: 'undecided',
-    says: /with \?voucher failed in a row/,
+    says: /\?voucher returned 409/,
   },
   {
     behavior: 'keys-stay-locked',
     about: 'An order that failed while the database was down gets 409 for good, although new orders work.',
     restarts: true,
     verdict: 'undecided',
-    says: /order no longer worked for k\d+ .* returned 409/,
+    says: /order did not work for k\d+ .* returned 409/,
   },
   {
     behavior: 'old-orders-fail',
     workload: 'journey',
     about: 'Paying for an old order gets 500, although new orders can be paid for.',
     verdict: 'undecided',
-    says: /pay no longer worked for k\d+ .* returned 500/,
+    says: /pay did not work for k\d+ .* returned 500/,
   },
   {
     behavior: 'old-orders-lock',
@@ -369,7 +369,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about: 'Paying for an old order gets 423 for good at one of two API servers.',
     faults: { nemesis: 'none', time: '8s' },
     verdict: 'undecided',
-    says: /pay no longer worked for k\d+ .* returned 423/,
+    says: /pay did not work for k\d+ .* returned 423/,
   },
   {
     behavior: 'recharges-old',
@@ -423,8 +423,8 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     behavior: 'drops-orders',
     workload: 'pages',
     about:
-      'An action asserts that its order is found, which sometimes fails, while another of its reads gets 429.',
-    verdict: 'undecided',
+      'An action asserts that its order is found, which sometimes fails. It accepts 429 for another read.',
+    verdict: 'violation',
     says: /expected 200, but got 404/,
   },
   ...['banners', 'trackers'].flatMap((workload) => [
@@ -530,7 +530,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
       'Just after a restart, the shop returns `null` for an order, which causes a `TypeError` in an invariant.',
     restarts: true,
     verdict: 'undecided',
-    says: /a fault does not explain.*Cannot read properties of null/,
+    says: /Cannot read properties of null.* surprise/,
   },
   {
     behavior: 'answers-null',
@@ -614,7 +614,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
   },
   {
     behavior: 'replays-errors',
-    about: 'Every retry of an order that failed gets the error of the first attempt.',
+    about: 'Every retry of an order that failed gets the error of the first attempt, which is declared.',
     restarts: true,
     verdict: 'pass',
   },
@@ -627,7 +627,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
   {
     behavior: 'old-orders-expire',
     workload: 'journey',
-    about: 'Paying for an old order gets 410.',
+    about: 'Paying for an old order gets 410, which is declared.',
     verdict: 'pass',
   },
   {
@@ -664,14 +664,14 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
   },
   {
     behavior: 'no-receipts',
-    workload: 'receipts',
-    about: 'An action gets 403 for one of its reads from the beginning, as it may if it tests a permission.',
+    workload: 'permissions',
+    about: 'An action accepts the 403 that one of its reads gets from the beginning.',
     verdict: 'pass',
   },
   {
     behavior: 'accounts-exist',
-    workload: 'accounts',
-    about: 'An action creates an account unless it exists, which it does from the fourth call on.',
+    workload: 'signups',
+    about: 'An action creates an account, and accepts the 409 that it gets from the fourth call on.',
     restarts: true,
     verdict: 'pass',
   },
@@ -694,7 +694,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about: 'Some orders lose their connection, and all retries of them at that server get 500.',
     restarts: true,
     verdict: 'undecided',
-    says: /order no longer worked for k\d+ .* half written/,
+    says: /order did not work for k\d+ .* half written/,
   },
   {
     behavior: 'resumes-interrupted',
@@ -708,12 +708,12 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about: 'After a restart, paying for an old order gets 409.',
     restarts: true,
     verdict: 'undecided',
-    says: /pay no longer worked .*wrong epoch/,
+    says: /pay did not work .*wrong epoch/,
   },
   {
     behavior: 'holds-expire',
     workload: 'journey',
-    about: 'The same happens, and the response says that the order has expired.',
+    about: 'The same happens because the order has expired, which is declared.',
     restarts: true,
     verdict: 'pass',
   },
@@ -723,7 +723,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about: 'Just after a restart, paying for a confirmed order gets 404.',
     restarts: true,
     verdict: 'undecided',
-    says: /after order had succeeded/,
+    says: /payments.* returned 404/,
   },
   {
     behavior: 'payments-deny-orders',
@@ -748,7 +748,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
   },
   {
     behavior: 'names-repeats',
-    about: 'The same happens, and the response calls it a duplicate.',
+    about: 'The same happens because it is a duplicate, which is declared.',
     verdict: 'pass',
   },
   {
@@ -760,12 +760,12 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
   },
   {
     behavior: 'limits-with-403',
-    about: 'Every fourth request gets 403 with the header `Retry-After`.',
+    about: 'Every fourth request gets 403 with the header `Retry-After`, which is declared.',
     verdict: 'pass',
   },
   {
     behavior: 'limits-in-words',
-    about: 'The same happens without that header, but the response speaks of a rate limit.',
+    about: 'The same happens without that header, and is declared too.',
     verdict: 'pass',
   },
   {
@@ -773,11 +773,11 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about: 'Just after a restart, reads get 421, which fails an assertion but must not accuse the shop.',
     restarts: true,
     verdict: 'undecided',
-    says: /returned 421 .* which may be why/,
+    says: /returned 421 .*`accept: \[421\]`/,
   },
   {
     behavior: 'blames-dependency',
-    about: 'While the database is down, requests get 424.',
+    about: 'While the database is down, requests get 424, which is declared.',
     restarts: true,
     verdict: 'pass',
   },
@@ -790,9 +790,11 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
   },
   {
     behavior: 'redirects-to-list',
-    about: 'Every order is redirected to a list, and only the query of that page says whether it has failed.',
+    about:
+      'Every order is redirected to a list, whose query says whether it has failed. The action reads that.',
     restarts: true,
     verdict: 'pass',
+    workload: 'forms',
   },
   {
     behavior: 'errs-in-bulk',
@@ -813,7 +815,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about: 'Just after a restart, a response without a length ends halfway, which must not accuse the shop.',
     restarts: true,
     verdict: 'undecided',
-    says: /which may be why/,
+    says: /may have been cut off/,
   },
   {
     behavior: 'unbalanced',
@@ -852,7 +854,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
       'After a restart, the one order in eight that names a certain tenant in a header gets 423 for good.',
     restarts: true,
     verdict: 'undecided',
-    says: /with tenant: acme failed in a row/,
+    says: /“order” failed in .* returned 423/,
   },
   {
     behavior: 'product-stays-locked',
@@ -860,7 +862,7 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     about: 'The same happens to the orders of one product, which only a number in their path identifies.',
     restarts: true,
     verdict: 'undecided',
-    says: /with products\/3 failed in a row/,
+    says: /products\/3 returned 423/,
   },
   {
     behavior: 'product-locks-briefly',
@@ -911,13 +913,13 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
   {
     behavior: 'redirects',
     workload: 'commands',
-    about: 'An order is redirected to another service with 307, and then to its result with 303.',
+    about: 'An order follows a redirect to another service with 307, and then to its result with 303.',
     verdict: 'pass',
   },
   {
     behavior: 'plain',
     workload: 'payments',
-    about: 'A payment gets 404 if it arrives before its order.',
+    about: 'A payment gets 404 if it arrives before its order, and accepts that.',
     restarts: true,
     verdict: 'pass',
   },
@@ -1030,7 +1032,7 @@ done`,
   },
   {
     behavior: 'limits-first-read',
-    about: 'The first read gets 429, which fails the same assertion.',
+    about: 'The first read gets 429, which fails the same assertion. That message is declared.',
     scripts: { finally_found: IN_NODE },
     verdict: 'pass',
   },
@@ -1039,14 +1041,14 @@ done`,
     about: 'The same happens to a check that takes any failed request for a missing order.',
     scripts: { finally_found: `curl -sf ${FIRST} | grep -q number || { echo 'it is missing'; exit 1; }` },
     verdict: 'undecided',
-    says: /should be that error/,
+    says: /could not be confirmed/,
   },
   {
     behavior: 'plain',
     about: 'A final check prints its progress, and always gets 429 from `curl -sf`, which prints nothing.',
     scripts: { finally_found: 'echo checking; curl -sf "http://$LABRYS_ADDRESS/offers"' },
     verdict: 'undecided',
-    says: /exit code 22.*should be that error/,
+    says: /could not be evaluated .*exit code 22/,
   },
   {
     behavior: 'one-is-locked',
@@ -1062,7 +1064,7 @@ done`,
 curl -sf --max-time 5 -o /dev/null ${FIRST} || { echo "could not fetch the order"; exit 1; }`,
     },
     verdict: 'undecided',
-    says: /should be that error/,
+    says: /could not be confirmed/,
   },
   {
     behavior: 'limits-deletions',
@@ -1080,9 +1082,9 @@ done`,
   {
     behavior: 'glitches-500',
     about: 'Some orders get 500 at once, while only a worker that no script uses is being killed.',
-    faults: beside('kill:@worker'),
-    verdict: 'undecided',
-    says: /no fault explains.*error: 500/,
+    faults: { ...beside('kill:@worker'), time: '14s' },
+    verdict: 'pass',
+    isMissed: true,
   },
   {
     behavior: 'needs-worker',
@@ -1092,7 +1094,7 @@ done`,
   },
   {
     behavior: 'limits-rate',
-    about: 'Every fourth request gets 429, and the scripts print the errors of `curl`.',
+    about: 'Every fourth request gets 429, and the error of `curl` is declared.',
     verdict: 'pass',
   },
   {
@@ -1112,14 +1114,17 @@ const table = (rows: readonly ShopRow[]): string =>
   [
     '| behavior | description | result |',
     '|---|---|:-:|',
-    ...rows.map(({ behavior, about, verdict }) => `| \`${behavior}\` | ${about} | ${RESULTS[verdict]} |`),
+    ...rows.map(
+      ({ behavior, about, verdict, isMissed }) =>
+        `| \`${behavior}\` | ${about} | ${isMissed ? '**missed**' : RESULTS[verdict]} |`,
+    ),
   ].join('\n');
 
 /** Returns the section of docs/reference/catalog.md that lists these rows. */
 export const applicationsSection = (): string => `## Applications and scripts
 
 Tests of [an application](../how-to/an-application.md) run in the simulation against [a small shop](../../test/catalog/shop/server.mjs), which has a database and two API servers.
-The result **P** means that the shop is correct and the test passes.
+The result **P** means that the shop is correct and the test passes. [Known limitations](../limitations.md#errors) explains the rows that are **missed**.
 
 ${table(APPLICATION_ROWS)}
 

@@ -6,7 +6,9 @@ import { runTest } from '../../harness/run/run-test.ts';
 import { selectTest } from '../../harness/run/test-system.ts';
 import { TROUBLES, type Trouble } from './troubles.ts';
 
-const system = `./${relative(process.cwd(), `${import.meta.dirname}/troubled/system.ts`)}`;
+const fileOf = (name: string): string =>
+  `./${relative(process.cwd(), `${import.meta.dirname}/troubled/${name}.ts`)}`;
+const system = fileOf('system');
 const MAX_SEEDS = 20;
 
 /**
@@ -27,8 +29,24 @@ async function optionsOf({ name, options, verdict }: Trouble) {
 }
 
 test.for(TROUBLES)('$name is $verdict: $about', async (row) => {
-  const { result } = await runTest(await prepare(system, await optionsOf(row)), { needsMap: false });
+  const { result } = await runTest(
+    await prepare(row.hasQuota ? fileOf('quota') : system, await optionsOf(row)),
+    { needsMap: false },
+  );
   expect(result.verdict, result.sentence).toBe(row.verdict);
   expect(result.sentence).toMatch(row.says ?? '');
   expect(result.hasBadNews ?? false).toBe(row.verdict === 'undecided');
 });
+
+/** Only its words reveal an error about damaged data. */
+const isAboutDamage = ({ name }: Trouble): boolean => /checksums|damage/.test(name);
+
+test.for(TROUBLES.filter((row) => row.verdict !== 'pass' && !isAboutDamage(row)))(
+  '$name does not pass if all messages are random letters',
+  async (row) => {
+    const { result } = await runTest(await prepare(fileOf('scrambled'), await optionsOf(row)), {
+      needsMap: false,
+    });
+    expect(result.verdict, result.sentence).toBe(row.verdict);
+  },
+);

@@ -8,6 +8,8 @@ export interface Trouble {
   readonly about: string;
   readonly options: GivenOptions;
   readonly verdict: 'pass' | 'undecided' | 'violation';
+  /** True if the store's system file allows refusals to become more frequent. */
+  readonly hasQuota?: true;
   /** What the verdict's sentence must say. */
   readonly says?: RegExp;
 }
@@ -42,6 +44,7 @@ const SKIPPED_KILL = {
   time: '20s',
 } as const;
 const UNEXPLAINED = /no fault explains/;
+const LASTING = /errors still occurred/;
 
 const passes = (name: string, options: GivenOptions, about: string): Trouble => ({
   name,
@@ -96,17 +99,12 @@ export const TROUBLES: readonly Trouble[] = [
   doubts(
     'never-reconnects',
     SKIPPED_KILL,
-    UNEXPLAINED,
+    LASTING,
     'After the simulation has broken a connection, one request in four fails for good.',
   ),
   passes('slow-start', CALM, 'All requests fail during the first two seconds of the cluster.'),
   passes('slow-recovery', RESTARTS, 'All requests fail for 1.5 s after a restart.'),
-  doubts(
-    'relapses',
-    RESTARTS,
-    UNEXPLAINED,
-    'From 1.5 s after a restart on, one request in four fails for good.',
-  ),
+  doubts('relapses', RESTARTS, LASTING, 'From 1.5 s after a restart on, one request in four fails for good.'),
   doubts(
     'hangs-after-restart',
     RESTARTS,
@@ -125,15 +123,10 @@ export const TROUBLES: readonly Trouble[] = [
   doubts(
     'fills-up',
     CALM,
-    /did not succeed/,
+    /the quota is used up/,
     'After 3 s, every write is refused for good, although there is no fault.',
   ),
-  doubts(
-    'wedges',
-    CALM,
-    /did not succeed|no answer/,
-    'Shortly before the end of the load, writes begin to hang for good.',
-  ),
+  doubts('wedges', CALM, /no answer/, 'Shortly before the end of the load, writes begin to hang for good.'),
   passes(
     'primary-moves',
     TRANSACTIONS,
@@ -142,7 +135,7 @@ export const TROUBLES: readonly Trouble[] = [
   doubts(
     'primary-is-gone',
     TRANSACTIONS,
-    /txn did not succeed/,
+    /txn failed in/,
     'After a restart, every node accepts only the transactions that do not write.',
   ),
   passes('backups', CALM, 'Writes are refused for three of every four seconds.'),
@@ -157,13 +150,13 @@ export const TROUBLES: readonly Trouble[] = [
   doubts(
     'cas-stays-dead',
     RESTARTS,
-    /cas did not succeed/,
+    /cas failed in/,
     'After a restart, one kind of operation is refused for good.',
   ),
   doubts(
     'cas-cannot-write',
     RESTARTS,
-    /cas (that did not return false|still) failed/,
+    /cas failed in/,
     'After a restart, a compare-and-set is refused for good whenever its comparison succeeds.',
   ),
   doubts(
@@ -176,7 +169,7 @@ export const TROUBLES: readonly Trouble[] = [
   doubts(
     'node-stays-dead',
     RESTARTS,
-    /did not succeed at n3/,
+    /failed in .* at n3/,
     'After a restart, one node refuses everything for good.',
   ),
   {
@@ -189,7 +182,7 @@ export const TROUBLES: readonly Trouble[] = [
   doubts(
     'stuck-until-restart',
     OUTAGES,
-    /did not succeed at n3/,
+    /failed in .* at n3/,
     'After a restart, one node refuses everything until it is restarted again, as `--outages` would do.',
   ),
   doubts(
@@ -205,23 +198,23 @@ export const TROUBLES: readonly Trouble[] = [
     'After a restart, one node takes 2 s for each request until it is restarted again.',
   ),
   passes('warms-up-slowly', OUTAGES, 'After a restart, one node takes 2 s for each request for 50 s.'),
-  doubts('node-stops', CALM, /did not succeed at n3/, 'After 3 s, one node refuses everything for good.'),
+  doubts('node-stops', CALM, /failed in .* at n3/, 'After 3 s, one node refuses everything for good.'),
   doubts(
     'node-stops',
     EARLY_RESTART,
-    /did not succeed at n3/,
+    /failed in .* at n3/,
     'One node works for 3 s after a restart, and then refuses everything for good.',
   ),
   doubts(
     'key-stays-locked',
     EARLY_RESTART,
-    /writes to x1 failed/,
+    /the key is locked/,
     'After a restart, the writes to one key are refused for good.',
   ),
   doubts(
     'locked-while-slow',
     EARLY_RESTART,
-    /writes to x1 failed/,
+    /the key is locked/,
     'The same happens while one node is slow for a minute.',
   ),
   passes('lock-expires', EARLY_RESTART, 'The writes to one key are refused for 8 s after a restart.'),
@@ -255,11 +248,18 @@ export const TROUBLES: readonly Trouble[] = [
     /the account is locked/,
     'After a restart, one of the clients can never be opened again.',
   ),
-  passes('rate-limit', EARLY_RESTART, 'Each node admits 100 requests in a minute, and refuses the others.'),
+  {
+    ...passes(
+      'rate-limit',
+      EARLY_RESTART,
+      'Each node admits 100 requests in a minute, which the limit `slowdown` allows.',
+    ),
+    hasQuota: true,
+  },
   doubts(
     'stays-throttled',
     EARLY_RESTART,
-    /only 2 operations per second/,
+    /the rate limit is exceeded/,
     'After a restart, a rate limit refuses eleven of twelve requests, however slowly they come.',
   ),
   doubts('crawls', RESTARTS, /the response took/, 'After a restart, every request takes 2 s for good.'),
@@ -267,13 +267,13 @@ export const TROUBLES: readonly Trouble[] = [
   doubts(
     'abandons-jobs',
     { ...JOBS, with: { ...JOBS.with, work: 200 } },
-    /no fault explains.*closed the connection/,
+    /errors still occurred.*closed the connection/,
     'From the time of the faults on, one of two workers abandons its longer jobs.',
   ),
   doubts(
     'cancel-stays-dead',
     { ...JOBS, with: { ...JOBS.with, delay: 1000, work: 200 }, rate: 8 },
-    /cancel did not succeed/,
+    /cancel failed in/,
     'After a restart, the queue declines every cancellation.',
   ),
   doubts(
@@ -285,7 +285,7 @@ export const TROUBLES: readonly Trouble[] = [
   doubts(
     'consumer-gives-up',
     QUEUE,
-    /dequeue did not succeed at n3/,
+    /dequeue failed in .* at n3/,
     'After a restart, one node’s consumers always find the queue empty.',
   ),
   passes('none', QUEUE, 'A correct queue is restarted.'),
@@ -316,7 +316,7 @@ export const TROUBLES: readonly Trouble[] = [
   doubts(
     'rare-errors',
     { ...RESTARTS, nemesisInterval: '1s', outages: true },
-    UNEXPLAINED,
+    LASTING,
     'One request in eighty ends with an error, and a fault is close during the whole load.',
   ),
   doubts(
@@ -385,7 +385,7 @@ const REQUIRED = { pass: 'must pass', undecided: 'must be undecided', violation:
 export const troublesSection = (): string => `## Errors, recovery, jobs and swarms
 
 The data of the [troubled store](../../test/catalog/troubled/node.ts) is consistent in most rows, but other things go wrong. Each row is a value of its option \`trouble\`, and is run once in the simulation.
-The rows that must pass show correct but unusual behavior. See [what needs an explanation](verdicts.md#errors).
+The rows that must pass show correct but unusual behavior. See [how calls end](verdicts.md#errors).
 
 | trouble | workload | what happens | the test |
 |---|---|---|---|

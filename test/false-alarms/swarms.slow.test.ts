@@ -14,7 +14,7 @@ test('a swarm that does not pass is reported with its reason and its commands', 
   expect(swarms.map((swarm) => alarms.get(swarm))).toEqual([
     undefined,
     expect.stringMatching(
-      /^undecided: .*no fault explains.*\n {2}swarm: npx labrys test .*--nemesis swarm .*--seed 1\n {2}test: {2}npx labrys test .*--seed \d+$/,
+      /^undecided: .*expectedErrors.*\n {2}swarm: npx labrys test .*--nemesis swarm .*--seed 1\n {2}test: {2}npx labrys test .*--seed \d+$/,
     ),
     expect.stringMatching(/^could-not-run: .*no-such-system/),
   ]);

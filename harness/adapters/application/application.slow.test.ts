@@ -88,7 +88,8 @@ test('an assertion of a simulated node counts, although a restart truncates its 
 
 test('a failed request is never a violation', async () => {
   const { result } = await simulate({ workload: 'careless', nemesis: 'kill:one', rate: 40 });
-  expect(result.verdict, result.sentence).toBe('pass');
+  expect(result.verdict, result.sentence).toBe('undecided');
+  expect(result.sentence).toContain(', but it had caught the error');
   // Make sure that requests really failed, because the test would otherwise prove nothing.
   expect(result.properties?.filter(({ errors }) => errors > 0).length).toBeGreaterThanOrEqual(4);
 });
@@ -106,8 +107,8 @@ test('an application that rejects all actions at the end is not reported as fail
   expect(result.verdict, result.sentence).toBe('pass');
 });
 
-test('a test of the default length goes on until each service has been killed and each link disrupted', async () => {
-  const nemesis = 'kill:service,lost-reply:link,lost-request:link';
+test('a test of the default length goes on until each service has been killed, each link disrupted and one held for 30 s', async () => {
+  const nemesis = 'kill:service,lost-reply:link,lost-request:link,stall:link';
   const prepared = await prepare(TILL, {
     runtime: 'sim',
     time: applicationTimeMs(2),
@@ -120,8 +121,15 @@ test('a test of the default length goes on until each service has been killed an
   const { annotations, result } = await inReusedThreads({ ...prepared, plan });
   const confirmed = recordedFaults(annotations).filter(({ tookEffect }) => tookEffect);
   expect(new Set(confirmed.map(({ name, nodes }) => `${name} ${nodes.join()}`))).toEqual(
-    new Set(['kill api', 'kill payments', 'lost-reply api,payments', 'lost-request api,payments']),
+    new Set([
+      'kill api',
+      'kill payments',
+      'lost-reply api,payments',
+      'lost-request api,payments',
+      'stall api,payments',
+    ]),
   );
+  expect(confirmed.filter(({ from, to = from }) => to - from > 30)).toHaveLength(1);
   expect(result.verdict, result.sentence).toBe('pass');
 });
 

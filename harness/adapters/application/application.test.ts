@@ -1,25 +1,35 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { application, type Application, type Check, type InvariantContext } from './application.ts';
-import { ROUTINE_STATUSES } from '../../support/error-kinds.ts';
+import { endingOfError } from '../../drive/operation-errors.ts';
+import { application, type Application, type Check } from './application.ts';
 import { CallLog } from './client.ts';
+import { endingOfStatus, Exchanges } from './exchanges.ts';
 import { evaluation, resultOfAction } from './outcomes.ts';
-import { Exchanges } from './exchanges.ts';
 
 /** Returns the exchanges of a call that has received responses such as `POST orders 201`. The status 0 is no response. */
 function after(...responses: readonly string[]): Exchanges {
   const exchanges = new Exchanges();
   for (const response of responses) {
     const [method = '', target = '', status] = response.split(' ');
-    if (status === '0') exchanges.failed({ method, target, body: '' }, new Error('refused'));
-    else exchanges.answered({ method, target, body: '' }, Number(status), response);
+    const request = { method, target, body: '' };
+    if (status === '0') exchanges.failed(request, new Error('refused'));
+    else exchanges.responded(request, Number(status), response, endingOfStatus(request, Number(status)));
   }
   return exchanges;
 }
 
 const evaluate = (check: Check, ...responses: readonly string[]) =>
-  evaluation({ check }, after(...responses), {} as InvariantContext);
+  evaluation(check as () => unknown, after(...responses), () => false);
+
+/** Describes how a call has ended, and whether it certainly had no effect. */
+const describe = (error: Error): string =>
+  error.name === 'Violation'
+    ? 'violation'
+    : `${endingOfError(error)}${error.name === 'NotApplied' ? ' without effect' : ''}`;
+
+const act = (action: () => unknown, exchanges: Exchanges, hasOwnDriver = false): Promise<string> =>
+  resultOfAction(action, exchanges, () => hasOwnDriver).then(() => 'answer', describe);
 
 const fails = () => assert.equal(2, 1);
 const failsInJest = () => {
@@ -29,93 +39,78 @@ const throws = () => Promise.reject(new Error('the total is wrong'));
 const returns = () => 'done';
 
 test.for<[string[], () => unknown, string]>([
-  [['POST a 201'], returns, 'ok'],
-  [['POST a 303'], returns, 'ok'],
-  [['GET a 404', 'PUT a 201'], returns, 'ok'],
-  [['DELETE a 204', 'GET a 404'], returns, 'ok'],
-  [['POST a 201', 'POST a 409'], returns, 'ok'],
-  [['POST a 429', 'POST a 201'], returns, 'ok'],
-  [['POST a 409'], returns, 'NotApplied'],
-  [['POST a 308'], returns, 'NotApplied'],
-  [['GET a 404'], returns, 'NotApplied'],
-  [['POST a 404', 'GET b 200'], returns, 'NotApplied'],
-  [['POST a 404'], () => JSON.parse('<html>') as unknown, 'NotApplied'],
-  [['POST a 201', 'POST b 409'], returns, 'RoutineError'],
-  [['POST a 0', 'POST a 409'], returns, 'RoutineError'],
-  [['POST a 429', 'POST b 201'], returns, 'RoutineError'],
-  [['POST a 0', 'POST b 201'], returns, 'Error'],
-  [['POST a 408'], returns, 'Error'],
-  [['POST a 503'], returns, 'Error'],
-  [['POST a 201'], () => new Response(null, { status: 404 }), 'Inexcusable'],
-  [['POST a 201'], () => new Response(null, { status: 403 }), 'Error'],
-  [['POST a 201'], throws, 'Inexcusable'],
-  [['POST a 201', 'GET a 404'], throws, 'Inexcusable'],
-  [['POST a 201', 'GET a 404', 'GET a 404'], throws, 'Error'],
-  [['POST a 202'], throws, 'Error'],
-  [['POST a 201', 'GET a 200', 'GET a 200'], throws, 'Error'],
-  [['POST a 201', 'GET b 400 checksum mismatch'], returns, 'Error'],
-  [['POST a 201'], fails, 'Violation'],
-  [['POST a 201'], failsInJest, 'Violation'],
-  [['POST a 201'], () => expect(2).toBe(1), 'Violation'],
-  [['POST a 0', 'POST a 201'], fails, 'Inexcusable'],
-  [['POST a 429', 'POST a 201'], fails, 'Inexcusable'],
-  [['POST a 201', 'GET a 404'], fails, 'Violation'],
-  [['POST a 409', 'GET a 404'], fails, 'Inexcusable'],
-  [['POST a 412', 'POST b 201', 'GET a 404'], fails, 'Inexcusable'],
-  [['POST a 201', 'POST a 409', 'GET a 200'], fails, 'Violation'],
-  [['POST a 201', 'GET a 0'], () => assert.ok(false), 'Error'],
-  [['GET b 503', 'POST a 201'], fails, 'Inexcusable'],
-  [['POST a 201', 'GET a 503'], () => assert.equal(503, 200), 'Error'],
-  [['POST a 429'], fails, 'NotApplied'],
-  [['POST a 409', 'DELETE b 204'], () => assert.equal(409, 201), 'RoutineError'],
-  [['POST a 409', 'POST a 201'], () => assert.deepEqual([409, 201], [201, 201]), 'RoutineError'],
-  [['POST a 409', 'GET b 200'], () => assert.equal(409, 201), 'NotApplied'],
-  [['POST a 409', 'GET b 200'], () => Promise.reject(new Error('the status is 409')), 'NotApplied'],
-  [['POST a 409', 'POST a 201'], () => assert.ok(false), 'Inexcusable'],
-  [['POST a 409', 'POST a 201'], fails, 'Inexcusable'],
-  [['POST a 201', 'POST a 409 {"step":2}', 'GET a 200'], fails, 'Inexcusable'],
-  [['POST a 201', 'POST a 409'], fails, 'Inexcusable'],
-  [['POST a 409'], () => assert.equal(409, 201), 'NotApplied'],
-  [['POST a 409'], () => assert.equal(undefined, 'paid'), 'NotApplied'],
-  [['POST a 409'], () => assert.deepEqual({ error: 'busy' }, { price: 1 }), 'NotApplied'],
-  [['PUT a 412'], () => assert.ok(false), 'NotApplied'],
+  [['POST a 201'], returns, 'answer'],
+  [['GET a 404', 'PUT a 201'], returns, 'answer'],
+  [['DELETE a 204', 'GET a 410'], returns, 'answer'],
+  [['POST a 429', 'POST a 201'], returns, 'answer'],
+  [['POST a 201', 'GET b 503'], returns, 'answer'],
+  [['GET b 503'], returns, 'outage'],
+  [['POST a 409'], returns, 'refusal without effect'],
+  [['POST a 201', 'POST b 409'], returns, 'refusal'],
+  [['POST a 0', 'POST a 409'], returns, 'refusal'],
+  [['POST a 429', 'POST b 201'], returns, 'refusal'],
+  [['POST a 0', 'POST b 201'], returns, 'outage'],
+  [['POST a 408'], returns, 'outage'],
+  [['POST a 503'], returns, 'outage'],
+  [['POST a 404'], returns, 'surprise without effect'],
+  [['POST a 303'], returns, 'surprise'],
+  [['POST a 424'], returns, 'surprise'],
+  [['POST a 201', 'GET a 404'], () => new Response(null, { status: 404 }), 'surprise'],
+  [['POST a 201'], throws, 'surprise'],
+  [['GET a 200'], () => JSON.parse('<html>') as unknown, 'surprise'],
+  [['POST a 503'], throws, 'outage'],
+  [['POST a 409'], throws, 'refusal without effect'],
+  [['POST a 201'], fails, 'violation'],
+  [['POST a 201'], failsInJest, 'violation'],
+  [['POST a 201'], () => expect(2).toBe(1), 'violation'],
+  [['POST a 201', 'GET a 404'], fails, 'violation'],
+  [['POST a 0', 'POST a 201'], fails, 'surprise'],
+  [['POST a 409', 'GET a 404'], fails, 'surprise'],
+  [['GET a 200', 'GET b 503'], fails, 'surprise'],
 ])('an action that has received %j ends as expected: %#', async ([responses, action, expected]) => {
-  const outcome = await resultOfAction(action, after(...responses), (status) =>
-    ROUTINE_STATUSES.includes(status),
-  ).then(
-    () => 'ok',
-    ({ name }: Error) => name,
-  );
-  expect(outcome).toBe(expected);
+  expect(await act(action, after(...responses))).toBe(expected);
 });
 
-test('a function that asserts only that its requests are accepted never accuses an application of its conflicts', async () => {
-  const response = fc.tuple(
+test('an error of a function that has its own driver is an outage, unless it is a programming error', async () => {
+  expect(await act(throws, after('POST a 201'), true)).toBe('outage');
+  expect(await act(() => (undefined as never)['paid'], after(), true)).toBe('surprise');
+});
+
+const responses = fc.array(
+  fc.tuple(
     fc.constantFrom('GET', 'POST', 'DELETE'),
     fc.constantFrom('a', 'b'),
-    fc.constantFrom(200, ...ROUTINE_STATUSES),
+    fc.oneof(fc.constantFrom(0, 200, 404), fc.integer({ min: 200, max: 599 })),
+  ),
+  { maxLength: 4 },
+);
+
+test('a failed assertion accuses the application exactly if all requests were answered', async () => {
+  await fc.assert(
+    fc.asyncProperty(responses, async (all) => {
+      const isAnswered = all.every(
+        ([method, , status]) =>
+          (status >= 200 && status < 300) || (method === 'GET' && [404, 410].includes(status)),
+      );
+      const received = all.map((one) => one.join(' '));
+      expect(await act(fails, after(...received))).toBe(isAnswered ? 'violation' : 'surprise');
+      expect(await evaluate(fails, ...received).then(() => 'violation', describe)).toBe(
+        isAnswered ? 'violation' : 'surprise',
+      );
+    }),
   );
-  const assertions = fc.constantFrom(
-    (statuses: number[]) => statuses.forEach((status) => assert.equal(status, 200)),
-    (statuses: number[]) => assert.ok(statuses.every((status) => status === 200)),
-    (statuses: number[]) => assert.deepEqual(new Set(statuses), new Set([200])),
-  );
+});
+
+test('the words of a response do not change how a call ends', async () => {
+  const words = fc.constantFrom('not found', 'rate limit', 'already exists', 'expired', 'try again', 'xqzt');
   await fc.assert(
     fc.asyncProperty(
-      fc.array(response, { minLength: 1, maxLength: 4 }),
-      assertions,
-      async (all, assertion) => {
-        const check = () => assertion(all.map(([, , status]) => status));
-        const exchanges = () => {
-          const made = after(...all.map((one) => one.join(' ')));
-          for (const { message } of made.ended) made.inspected.add(message);
-          return made;
-        };
-        const ofAction = await resultOfAction(check, exchanges(), () => true).catch(
-          (error: Error) => error.name,
-        );
-        expect(ofAction).not.toBe('Violation');
-        expect(await evaluation({ check }, exchanges(), {} as InvariantContext).catch(() => true)).toBe(true);
+      responses,
+      words,
+      fc.constantFrom<() => unknown>(returns, throws, fails),
+      async (all, text, action) => {
+        const endWith = (body: string) => act(action, after(...all.map((one) => `${one.join(' ')} ${body}`)));
+        expect(await endWith(text)).toBe(await endWith(''));
       },
     ),
   );
@@ -123,16 +118,14 @@ test('a function that asserts only that its requests are accepted never accuses 
 
 test('a write whose body is unknown is not taken for the retry of another one', async () => {
   const exchanges = new Exchanges();
-  for (const status of [429, 200])
-    exchanges.answered({ method: 'POST', target: 'graphql' }, status, `${status}`);
-  await expect(resultOfAction(returns, exchanges, () => true)).rejects.toHaveProperty('name', 'RoutineError');
+  exchanges.responded({ method: 'POST', target: 'graphql' }, 429, '429', 'refusal');
+  exchanges.responded({ method: 'POST', target: 'graphql' }, 200, '200', 'answer');
+  expect(await act(returns, exchanges)).toBe('refusal');
 });
 
 test('an invariant has a result only if each of its requests was answered in the end', async () => {
-  expect(await evaluate(() => true, 'GET a 404', 'POST a 409')).toBe(true);
   expect(await evaluate(() => true, 'GET a 0', 'GET a 200')).toBe(true);
-  await expect(evaluate(() => false, 'GET a 0', 'GET a 200')).rejects.toHaveProperty('name', 'Inexcusable');
-  for (const status of [409, 429, 503])
+  for (const status of [403, 409, 429, 503])
     await expect(evaluate(() => true, `GET a ${status}`, 'GET b 200')).rejects.toThrow(`GET a ${status}`);
 });
 
@@ -154,66 +147,6 @@ test('a check that comes to no result is not a violation', async () => {
   await expect(evaluate(() => assert.ifError(new Error('refused')))).rejects.toThrow('refused');
   await expect(evaluate(() => false, 'GET a 0')).rejects.toThrow('refused');
   await expect(evaluate((() => 0) as unknown as Check)).rejects.toThrow('it returned 0');
-});
-
-test('no fault excuses an invariant that throws its own error about the data that it has received', async () => {
-  const throwing = (cause?: unknown) => () => Promise.reject(new Error('the order is missing', { cause }));
-  const failed = new assert.AssertionError({ actual: 1, expected: 2 });
-  await expect(evaluate(throwing(), 'GET a 404')).rejects.toHaveProperty('name', 'Inexcusable');
-  await expect(evaluate(throwing(failed), 'GET a 200')).rejects.toHaveProperty('name', 'Inexcusable');
-  // The body of a successful response may report an outage, as in GraphQL.
-  await expect(evaluate(throwing(), 'POST a 200 {"errors":[]}')).rejects.toHaveProperty('name', 'Error');
-  const missing = 'POST a 200 {"errors":[{"code":"NOT_FOUND"}]}';
-  await expect(evaluate(throwing(), missing)).rejects.toHaveProperty('name', 'Inexcusable');
-  for (const outage of ['getaddrinfo ENOTFOUND db', 'host not found', 'no such host'])
-    await expect(evaluate(throwing(), `POST a 200 {"errors":["${outage}"]}`)).rejects.toHaveProperty(
-      'name',
-      'Error',
-    );
-  await expect(evaluate(throwing(), 'GET a 200 {"total":84}')).rejects.toHaveProperty('name', 'Inexcusable');
-  await expect(evaluate(throwing(), 'GET a 0', 'GET b 404')).rejects.toThrow('refused');
-});
-
-test.for([
-  [['GET ads 503', 'GET a 200 {"price":2}'], 'Inexcusable'],
-  [['GET ads 503', 'GET a 200 {"price":21}'], 'Error'],
-  [['GET a 200 {"price":2}', 'GET b 503'], 'Inexcusable'],
-  [['GET a 200 {"price":21}', 'GET b 503'], 'Error'],
-  [['GET b 429', 'GET a 200 {"price":2}'], 'NotApplied'],
-] as const)('an invariant that objects to the number 2 after %j ends as %s', async ([responses, name]) => {
-  await expect(evaluate(fails, ...responses)).rejects.toHaveProperty('name', name);
-});
-
-test('only a read that has received its data, or has learned that there is none, violates an invariant', async () => {
-  await fc.assert(
-    fc.asyncProperty(fc.integer({ min: 200, max: 599 }), fc.boolean(), async (status, isRedirected) => {
-      const exchanges = new Exchanges();
-      const request = { method: 'GET', target: 'orders', ...(isRedirected && { redirectedTo: '/login' }) };
-      exchanges.answered(request, status, `GET orders ${status}`);
-      const found = await evaluation({ check: fails }, exchanges, {} as InvariantContext).catch(() => true);
-      const hasData = status < 400 && ![202, 301, 307, 308].includes(status) && !isRedirected;
-      expect(found !== true).toBe(hasData || status === 404 || status === 410);
-    }),
-    { numRuns: 2000 },
-  );
-});
-
-test('an invariant may expect a lock, but is not violated by one', async () => {
-  await expect(evaluate(() => false, 'POST search 409')).rejects.toHaveProperty('name', 'NotApplied');
-  await expect(evaluate(fails, 'POST orders 409')).rejects.toHaveProperty('name', 'NotApplied');
-  await expect(evaluate(() => assert.equal(412, 200), 'PUT a 412')).rejects.toHaveProperty(
-    'name',
-    'NotApplied',
-  );
-  const knowing = (...responses: readonly string[]) => {
-    const exchanges = after('POST orders 409', ...responses);
-    exchanges.inspected.add('POST orders 409');
-    return evaluation({ check: fails }, exchanges, {} as InvariantContext);
-  };
-  await expect(knowing()).rejects.toHaveProperty('name', 'Inexcusable');
-  expect(await knowing('GET orders 200')).toHaveProperty('violated');
-  expect(await evaluate(() => true, 'POST search 423')).toBe(true);
-  await expect(evaluate(() => false, 'POST search 423')).rejects.toHaveProperty('name', 'NotApplied');
 });
 
 test('an invariant sees all calls so far, and only the outcomes that were known when it began', () => {

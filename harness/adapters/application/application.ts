@@ -42,7 +42,7 @@ export function application(definition: Application): ClientBinding {
     reads: invariants.map((invariant) => invariant.name),
     returnsObjects: true,
     hasProperties: true,
-    pace: () => ({ rate: RATE, deadlineMs: DEADLINE_MS }),
+    pace: () => ({ rate: RATE, deadlineMs: DEADLINE_MS, waitsForControl: true }),
     main: (options) =>
       new Traffic(
         Object.keys(definition.actions),

@@ -1,27 +1,16 @@
 import type { Key } from 'knossos-js';
-import type { Call, RunningSystem, StartedWorkload } from '../../client.ts';
-import { EnvironmentError, Inexcusable, NotApplied } from '../../errors.ts';
+import type { AdapterCall, Call, CallDetails, RunningSystem, StartedWorkload } from '../../client.ts';
+import { EnvironmentError, NotApplied, RoutineError, Surprise } from '../../errors.ts';
 import { seeded, type Random } from '../../random.ts';
-import { soundsLikeMissing } from '../../support/error-kinds.ts';
 import { isViolation } from '../../support/inspect-error.ts';
 import { deadline } from '../../time.ts';
 import type { Evaluation, Probe } from '../../workload.ts';
-import { Replicas } from '../replicas.ts';
-import type { ActionCall, ActionContext, Application, SentRequest } from './types.ts';
+import type { ActionCall, ActionContext, Application, InvariantContext, SentRequest } from './types.ts';
 import { prerequisitesOf, type NamedInvariant } from './definition.ts';
-import { Exchanges } from './exchanges.ts';
+import { Exchanges, type EndedRequest } from './exchanges.ts';
 import { EVERY_REPLICA } from './generators.ts';
-import {
-  DismissedFailures,
-  evaluation,
-  isNotApplied,
-  Refused,
-  resultOfAction,
-  SpoiledChecks,
-} from './outcomes.ts';
-import { EarlierResponses, isNormalRefusal, type OtherCalls } from './refusals.ts';
-import { reportRequests, UsualRedirects, type FunctionEnding } from './requests.ts';
-import { quote, Routes, servicesFor, UsedServices } from './services.ts';
+import { evaluation, isNotApplied, Refused, resultOfAction, SpoiledChecks } from './outcomes.ts';
+import { quote, Routes, servicesFor, type RunningServices } from './services.ts';
 
 const SETUP_MS = 120_000;
 const MAX_SHOWN_REQUESTS = 12;
@@ -76,34 +65,31 @@ export async function startApplication(
   run: RunningSystem,
 ): Promise<StartedWorkload> {
   const { time } = run;
-  const services = new UsedServices(run.services);
+  const services: RunningServices = { all: run.services };
+  const hasOwnDriver = (): boolean => services.hasOwnDriver === true;
   const random = seeded(run.seed).fork('clients');
   await setUp(definition, run, services);
   const log = new CallLog();
-  const dismissed = new DismissedFailures();
   const spoiled = new SpoiledChecks();
-  const responses = new EarlierResponses();
   /** The keys on which an idempotent call has been repeated in the final phase, long after its first attempt. */
   const retriedLate = new Set<Key>();
   const successes = new Map<string, number>();
   const oldSessions = new Map<string, OldSession | undefined>();
-  const replicasOf = new Map(Object.keys(definition.actions).map((name) => [name, new Replicas()]));
-  const redirectsOf = new Map(Object.keys(definition.actions).map((name) => [name, new UsualRedirects()]));
-
-  /** Returns whether other actions than this one and its prerequisites have been called on a key. */
-  const hasRivals = (action: string, key: Key): boolean => {
-    const own = [action, ...prerequisitesOf(action, definition.after)];
-    return log
-      .viewFromNow(key)()
-      .some((one) => !own.includes(one.action));
+  /** The replicas at which each action has succeeded. Old keys go to them in turn, because a key may be stuck at only one. */
+  const replicasOf = new Map(Object.keys(definition.actions).map((name) => [name, new Set<string>()]));
+  const oldKeys: Key[] = [];
+  const replicaFor = (action: string, oldKey: Key): string | undefined => {
+    const replicas = [...(replicasOf.get(action) ?? [])].toSorted();
+    if (!oldKeys.includes(oldKey)) oldKeys.push(oldKey);
+    return replicas[oldKeys.indexOf(oldKey) % replicas.length];
   };
+
   const perform = async (action: string, place: Place, call: Call): Promise<unknown> => {
     const { key, signal } = call;
     const probe = call.value as Probe | undefined;
     if (probe?.isRetry) retriedLate.add(key);
-    const replicas = replicasOf.get(action) as Replicas;
     const old = probe && probe.oldKey === undefined ? oldSessions.get(action) : undefined;
-    const via = probe?.oldKey === undefined || probe.isRetry ? old?.node : replicas.forOldKey(key);
+    const via = probe?.oldKey === undefined || probe.isRetry ? old?.node : replicaFor(action, key);
     const earlier = resultsOf(log.viewFromNow(key)());
     const requests: TimedRequest[] = [];
     const end = log.begin(action, key, requests);
@@ -115,7 +101,7 @@ export async function startApplication(
     exchanges.onRequest = (request) => requests.push({ ...request, at: time.now() / 1e9 });
     const prerequisites = prerequisitesOf(action, definition.after);
     const context: ActionContext = {
-      ...servicesFor(services, { user: action, random: random.fork(stream), signal }, routes, exchanges),
+      ...servicesFor(services, { random: random.fork(stream), signal }, routes, exchanges),
       key: String(key),
       session: old?.session ?? place.sessionAt(via),
       earlier,
@@ -123,75 +109,46 @@ export async function startApplication(
         return routes.choose(place.all, place.own);
       },
     };
-    const report = (ending: FunctionEnding): void =>
-      reportRequests(
-        call,
-        { name: action, isInvariant: false, usedServices: services.of(action) },
-        exchanges.ended,
-        ending,
-      );
-    const otherCalls = (): OtherCalls => ({
-      hasCopy:
-        log
-          .viewFromNow(key)()
-          .filter((one) => one.action === action).length > 1,
-      hasRivals: (definition.callsPerKey ?? 1) > 1 || hasRivals(action, key),
-    });
-    const isNormal = (status: number, message: string): boolean =>
-      isNormalRefusal(status, message, otherCalls()) && !replicas.refusesEverything(routes.chosen);
     try {
       const missing = prerequisites.find((name) => !Object.hasOwn(earlier, name));
       if (missing !== undefined) throw new NotApplied(`${missing} has not succeeded on this key`);
-      const result = await dismissed.check(
-        action,
+      const result = await resultOfAction(
+        () => definition.actions[action]?.(context),
         exchanges,
-        resultOfAction(() => definition.actions[action]?.(context), exchanges, isNormal),
+        hasOwnDriver,
       );
-      if (!probe) redirectsOf.get(action)?.check(exchanges.ended);
-      report('succeeded');
+      reportRequests(call, exchanges.ended);
       end('ok', result);
       if (probe) return { result };
-      replicas.count(routes.chosen, 'accepted');
+      for (const name of routes.chosen) replicasOf.get(action)?.add(name);
       successes.set(action, (successes.get(action) ?? 0) + 1);
       if (successes.get(action) === SET_ASIDE_AFTER && prerequisites.length === 0 && !signal.aborted)
         oldSessions.set(action, place.setAside());
       return result;
     } catch (error) {
-      const isDeclared =
-        isNotApplied(error) && !(error instanceof Refused) && exchanges.failure === undefined;
+      const hadOutage = exchanges.unanswered.some(({ ending }) => ending === 'outage');
+      const isProperAnswer = isNotApplied(error) && !(error instanceof Refused) && !hadOutage;
       if (isNotApplied(error)) end('fail');
-      // An old key may replay the error of its first call, which needs no new explanation.
-      if (probe?.oldKey === undefined) report(isDeclared ? 'declared' : 'failed');
-      if (probe === undefined) {
-        if (error instanceof Refused) replicas.count(routes.chosen, 'refused');
-        responses.add(action, key, exchanges);
-        const { status = 0, message = '' } = (error instanceof Refused && exchanges.refusal) || {};
-        const isMissing = status === 404 || (status !== 410 && soundsLikeMissing(message));
-        if (prerequisites.length > 0 && isMissing && !exchanges.hasPolled && !isNormal(status, message))
-          throw new Inexcusable(`after ${prerequisites.at(-1)} had succeeded, ${message}`);
-        throw error;
-      }
-      const ofKey = { hasSucceeded: Object.hasOwn(earlier, action), hasRivals: hasRivals(action, key) };
-      if (isDeclared || !responses.isStuck(error, exchanges, probe, ofKey)) return { refused: String(error) };
+      reportRequests(call, exchanges.ended, isProperAnswer);
+      if (probe === undefined) throw error;
+      // The duplicate of a successful call only shows whether the application accepts duplicates.
+      const isRefusal = error instanceof Refused || error instanceof RoutineError;
+      if (isProperAnswer || (isRefusal && Object.hasOwn(earlier, action))) return { refused: String(error) };
       // A key or a session may expire, so a failed assertion is no proof.
-      throw isViolation(error) ? new Inexcusable((error as Error).message) : error;
+      throw isViolation(error) ? new Surprise((error as Error).message) : error;
     }
   };
   const evaluate = async (invariant: NamedInvariant, place: Place, call: Call): Promise<Evaluation> => {
     const { key, signal } = call;
     const calls = log.viewFromNow(key);
     const stream = random.fork(`${invariant.name} ${key} ${time.now()}`);
+    const isFinal = call.value === EVERY_REPLICA;
     const all: Exchanges[] = [];
     const evaluateWith = async (routes: Routes): Promise<Evaluation> => {
       const exchanges = new Exchanges();
       all.push(exchanges);
-      const outcome = evaluation(invariant, exchanges, {
-        ...servicesFor(
-          services,
-          { user: invariant.name, random: stream.fork('values'), signal },
-          routes,
-          exchanges,
-        ),
+      const context: InvariantContext = {
+        ...servicesFor(services, { random: stream.fork('values'), signal, isFinal }, routes, exchanges),
         get node() {
           return routes.choose(place.all, place.own);
         },
@@ -207,27 +164,22 @@ export async function startApplication(
           if (key === undefined) throw new TypeError('an invariant that uses `key` needs `forEachKey: true`');
           return String(key);
         },
-      });
-      const checked = dismissed.check(invariant.name, exchanges, outcome);
+      };
+      const outcome = evaluation(() => invariant.check(context), exchanges, hasOwnDriver);
       return await (invariant.kind === 'eventually'
-        ? spoiled.check(`${invariant.name} ${key}`, exchanges, checked)
-        : checked);
+        ? spoiled.check(`${invariant.name} ${key}`, exchanges, outcome)
+        : outcome);
     };
-    let ending: 'succeeded' | 'failed' = 'failed';
     try {
-      const found = await (call.value === EVERY_REPLICA
-        ? atEveryReplica(evaluateWith, stream)
-        : evaluateWith(new Routes(stream)));
+      const found = await (isFinal ? atEveryReplica(evaluateWith, stream) : evaluateWith(new Routes(stream)));
       if (found !== true && (key === undefined ? retriedLate.size > 0 : retriedLate.has(key)))
-        throw new Inexcusable(
-          `after a late retry, whose idempotency key may have expired, ${found.violated}`,
-        );
-      ending = 'succeeded';
+        throw new Surprise(`after a late retry, whose idempotency key may have expired, ${found.violated}`);
       return found;
     } finally {
-      const ended = all.flatMap((exchanges) => exchanges.ended);
-      const { name } = invariant;
-      reportRequests(call, { name, isInvariant: true, usedServices: services.of(name) }, ended, ending);
+      reportRequests(
+        call,
+        all.flatMap(({ ended }) => ended),
+      );
     }
   };
   /** Adds the requests on a key to a failed evaluation, so that the report can show them. */
@@ -268,6 +220,20 @@ export async function startApplication(
   };
 }
 
+/**
+ * Tells the driver how the requests of a call have ended, because retries and fallbacks would otherwise hide their errors.
+ *
+ * @param isProperAnswer whether the function has thrown `NotApplied` itself, which turns its refusals into answers
+ */
+function reportRequests(call: AdapterCall, ended: readonly EndedRequest[], isProperAnswer = false): void {
+  const requests = ended.flatMap(({ node, ending, message, status }): CallDetails['requests'] => {
+    if (node === undefined) return [];
+    const isAnswer = ending === 'answer' || (ending === 'refusal' && isProperAnswer);
+    return [isAnswer ? { node, ending: 'answer' } : { node, ending, message, status }];
+  });
+  call.noteDetails?.({ requests, isProperAnswer });
+}
+
 /** Evaluates an invariant once, and then again at each other replica that it could have asked. */
 async function atEveryReplica(
   evaluateWith: (routes: Routes) => Promise<Evaluation>,
@@ -288,7 +254,7 @@ async function atEveryReplica(
 export async function setUp(
   { setup }: Application,
   { services: all, seed, time, signal }: RunningSystem,
-  services = new UsedServices(all),
+  services: RunningServices = { all },
 ): Promise<void> {
   if (setup === undefined) return;
   const random = seeded(seed).fork('setup');
@@ -299,13 +265,7 @@ export async function setUp(
   try {
     await Promise.race([
       givenUp,
-      setup(
-        servicesFor(
-          services,
-          { user: 'setup', random, signal: limit.signal },
-          new Routes(random.fork('routes')),
-        ),
-      ),
+      setup(servicesFor(services, { random, signal: limit.signal }, new Routes(random.fork('routes')))),
     ]);
   } catch (cause) {
     const { message = String(cause), cause: reason } = Object(cause) as Partial<Error>;

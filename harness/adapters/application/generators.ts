@@ -1,5 +1,4 @@
 import type { Key, Operations } from 'knossos-js';
-import { AFTERMATH_NS } from 'knossos-js/authoring';
 import type { Invocation, Observation, OperationGenerator, Property, Turn } from '../../workload.ts';
 import { patienceNs, RETRY_NS } from '../patience.ts';
 import { Probes, type PlannedProbe } from './probes.ts';
@@ -149,13 +148,6 @@ export class Traffic implements OperationGenerator<Operations> {
   }
 }
 
-/**
- * How long an invariant is evaluated at most in order to see its errors stop, in nanoseconds. No fault explains them
- * for so long.
- */
-const ERRING_NS = AFTERMATH_NS + 3e9;
-/** The errors of an invariant have stopped once this many evaluations in a row have had none. */
-const STREAK = 30;
 /** The time between two evaluations of `always` invariants while the final phase waits, in nanoseconds. */
 const SAMPLE_NS = 1e9 / 15;
 
@@ -239,13 +231,9 @@ class FinalChecks implements OperationGenerator<Operations> {
   readonly #keys: readonly Key[];
   readonly #waitNs: number;
   #nextSample = 0;
-  /** For each invariant that has had an error, how many more evaluations must succeed in a row. */
-  readonly #owed = new Map<Property, number>();
-  readonly #invariants: readonly Property[];
 
   constructor(invariants: readonly Property[], keys: readonly Key[]) {
     this.#always = invariants.filter(({ kind }) => kind === 'always');
-    this.#invariants = invariants;
     this.#keys = keys;
     this.#waitNs = Math.max(0, ...invariants.map(({ withinMs = 0 }) => withinMs * 1e6));
     this.#queues = invariants.flatMap(({ name, forEachKey, withinMs }) =>
@@ -267,8 +255,7 @@ class FinalChecks implements OperationGenerator<Operations> {
       this.#underWay.set(process, queue);
       return { f: queue.name, key: queue.tasks[queue.head++]?.key, value: EVERY_REPLICA } as Next;
     }
-    if (open.length === 0)
-      return this.#underWay.size === 0 ? this.#untilErrorsStop({ process, random }) : 'wait';
+    if (open.length === 0) return this.#underWay.size === 0 ? 'done' : 'wait';
     if (time >= this.#waitNs || time < this.#nextSample || this.#always.length * this.#keys.length === 0)
       return 'wait';
     // Make up for the samples of the last second at most, because idle processes get their turns in bursts.
@@ -278,26 +265,9 @@ class FinalChecks implements OperationGenerator<Operations> {
     return { f: name, key: forEachKey ? random.pick(this.#keys) : undefined, value: EVERY_REPLICA } as Next;
   }
 
-  /** Retries alone would let an invariant pass although some of its requests fail for good. */
-  #untilErrorsStop({ process, random }: Pick<Turn, 'process' | 'random'>): Next {
-    const [erring] = [...this.#owed].find(([, count]) => count > 0) ?? [];
-    if (erring === undefined || this.#now > ERRING_NS) return 'done';
-    if (this.#now < this.#nextSample) return 'wait';
-    this.#underWay.set(process, undefined);
-    return {
-      f: erring.name,
-      key: erring.forEachKey ? random.pick(this.#keys) : undefined,
-      value: EVERY_REPLICA,
-    } as Next;
-  }
-
-  observe({ process, type, f, key, isRefused, hasHandledError }: Observation<Operations>): void {
+  observe({ process, type, key, isRefused }: Observation<Operations>): void {
     if (type === 'invoke') return;
-    const invariant = this.#invariants.find(({ name }) => name === f);
-    const hasErred = hasHandledError || (type !== 'ok' && !isRefused);
-    if (invariant && hasErred) this.#owed.set(invariant, STREAK);
-    else if (invariant && type === 'ok') this.#owed.set(invariant, (this.#owed.get(invariant) ?? 0) - 1);
-    if (type !== 'ok' || hasErred) this.#nextSample = this.#now + SAMPLE_NS;
+    if (type !== 'ok') this.#nextSample = this.#now + SAMPLE_NS;
     const queue = this.#underWay.get(process);
     this.#underWay.delete(process);
     if (queue === undefined) return;

@@ -12,9 +12,8 @@ export interface PlannedProbe extends Probe {
 }
 
 /**
- * Repeats each probe until it succeeds, or until {@link PROBE_MS} have passed. The client reports a success for any
- * response that does not show the key or the session to be stuck, and adds `refused` to the output if the call was not
- * accepted.
+ * Repeats each probe until it gets an answer or an error in `expectedErrors`, or until {@link PROBE_MS} have passed. The client
+ * adds `refused` to the output if the application has declined the call in a proper way.
  */
 export class Probes implements OperationGenerator<Operations> {
   readonly #waiting: (PlannedProbe & { readonly dueAt?: number })[];
@@ -39,11 +38,11 @@ export class Probes implements OperationGenerator<Operations> {
     return { f: action, key: oldKey ?? this.#newKey(), value } as Invocation<Operations>;
   }
 
-  observe({ process, type, value }: Observation<Operations>): void {
+  observe({ process, type, value, isExpected }: Observation<Operations>): void {
     const probe = this.#running.get(process);
     if (probe === undefined || type === 'invoke') return;
     this.#running.delete(process);
-    if (type !== 'ok' && this.#now < PROBE_MS * 1e6)
+    if (type !== 'ok' && !isExpected && this.#now < PROBE_MS * 1e6)
       this.#waiting.push({ ...probe, dueAt: this.#now + RETRY_NS });
     if (type === 'ok' && !('refused' in Object(value))) this.#waiting.push(...(probe.ifAccepted ?? []));
   }

@@ -1,13 +1,8 @@
 import type { Service } from '../../runtime.ts';
 import type { Random } from '../../random.ts';
-import {
-  passageAboutDamage,
-  ROUTINE_STATUSES,
-  soundsLikeMissing,
-  soundsLikeRateLimit,
-} from '../../support/error-kinds.ts';
-import { Exchanges, isRead, StatusError, unobserved, type Request as Sent } from './exchanges.ts';
-import type { Services } from './types.ts';
+import { passageAboutDamage } from '../../support/error-kinds.ts';
+import { endingOfStatus, Exchanges, isRead, unobserved, type Request as Sent } from './exchanges.ts';
+import type { RequestOptions, Services } from './types.ts';
 
 /** The maximum number of characters of a response that an error message quotes. */
 const MAX_QUOTE = 300;
@@ -32,10 +27,12 @@ const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
 /** The standard `fetch` follows the same number of redirects. */
 const MAX_REDIRECTS = 20;
 
-/** The status that is recorded for a postponed request, such as one that gets 403 with `Retry-After`. */
-const TOO_MANY_REQUESTS = 429;
-/** Matches the paths of the pages to which an application sends its users while it cannot serve them. */
-const OUTAGE_PAGE = /^(\/[a-z]*)?\/(maintenance|(service-)?unavailable|offline)(\.html?|\/)?$/i;
+/** Matches the bodies with which Traefik, the Kubernetes ingress and other gateways say that they have no backend. */
+const NO_ROUTE = /404 page not found|default backend|no route|no such app|unable to identify proxy/i;
+
+/** The responses whose status the user has listed in `accept`. */
+const declared = new WeakSet<Response>();
+export const isDeclaredAnswer = (response: Response): boolean => declared.has(response);
 
 /** Returns the value in a body, or undefined if the body is not JSON. */
 function jsonIn(body: ArrayBuffer): unknown {
@@ -47,30 +44,23 @@ function jsonIn(body: ArrayBuffer): unknown {
 }
 
 /**
- * Finds out whether a body reports an error, as in GraphQL, JSON-RPC or the many APIs that set `ok` or `success` to false.
- * The response to a read may have such fields among its data, so it needs clearer signs.
+ * Returns whether a body reports an error, as in GraphQL, JSON-RPC or the many APIs that set `ok` or `success` to false. The
+ * response to a read may have such fields among its data, so it needs an `error` too.
  */
-function errorIn(json: unknown, isWrite: boolean): Pick<Sent, 'hasErrorInBody' | 'isPartial'> {
-  const { data, errors, jsonrpc, error, ok, success } = Object(json) as Record<string, unknown>;
+function hasError(json: unknown, isWrite: boolean): boolean {
+  const { errors, jsonrpc, error, ok, success } = Object(json) as Record<string, unknown>;
   const hasErrors = errors === true || (Array.isArray(errors) && errors.length > 0);
-  const isNotOk = ok === false || success === false;
-  if (!hasErrors && !(jsonrpc && error) && !(isNotOk && (isWrite || error))) return {};
-  const isPartial = data === undefined ? !isWrite : Object.values(data ?? {}).some((one) => one !== null);
-  return { hasErrorInBody: true, isPartial };
+  return (
+    hasErrors || Boolean((jsonrpc && error) || ((ok === false || success === false) && (isWrite || error)))
+  );
 }
 
 type Origin = Pick<Response, 'url' | 'redirected'>;
 
-/**
- * Adds the members that the constructor of `Response` cannot set. `onInspected` is called when the response's status is
- * read.
- */
-function withOrigin(response: Response, origin: Origin, onInspected: () => void): Response {
-  const { status, ok } = response;
-  const clone = (): Response => withOrigin(Response.prototype.clone.call(response), origin, onInspected);
+/** Adds the members that the constructor of `Response` cannot set. */
+function withOrigin(response: Response, origin: Origin): Response {
+  const clone = (): Response => withOrigin(Response.prototype.clone.call(response), origin);
   return Object.defineProperties(response, {
-    status: { get: () => (onInspected(), status) },
-    ok: { get: () => (onInspected(), ok) },
     url: { value: origin.url },
     redirected: { value: origin.redirected },
     clone: { value: clone },
@@ -102,41 +92,24 @@ export class Routes {
   }
 }
 
-/** The services of an application, together with a record of which functions have used them during one run. */
-export class UsedServices {
+/** The services of an application during one run. */
+export interface RunningServices {
   readonly all: readonly Service[];
-  /** The key `undefined` stands for all functions. */
-  readonly #byFunction = new Map<string | undefined, Set<string>>();
-
-  constructor(all: readonly Service[]) {
-    this.all = all;
-  }
-
-  /** Notes that a function uses these services. Without a name, any function may be using them. */
-  add(names: Iterable<string>, user?: string): void {
-    const used = this.#byFunction.get(user) ?? new Set();
-    for (const name of names) used.add(name);
-    this.#byFunction.set(user, used);
-  }
-
-  of(user: string): readonly string[] {
-    const used = [user, undefined].flatMap((one) => [...(this.#byFunction.get(one) ?? [])]);
-    // A function that has used no service may have reached one in a way that Labrys does not see.
-    return used.length > 0 ? [...new Set(used)] : this.all.map(({ name }) => name);
-  }
+  /** True once any function has asked for an address, because Labrys cannot see what a user's own driver does with it. */
+  hasOwnDriver?: true;
 }
 
 /**
- * Creates the {@link Services} object for one call of the user's function `user`. It records responses and errors in
- * `exchanges`.
+ * Creates the {@link Services} object for one call of a user's function. It records responses and errors in `exchanges`.
+ * `isFinal` says that the system has recovered from its faults.
  */
 export function servicesFor(
-  used: UsedServices,
-  { user, random, signal }: Pick<Services, 'random' | 'signal'> & { readonly user: string },
+  running: RunningServices,
+  { random, signal, isFinal }: Pick<Services, 'random' | 'signal'> & { readonly isFinal?: boolean },
   routes: Routes,
   exchanges = new Exchanges(),
 ): Services {
-  const { all } = used;
+  const { all } = running;
   // Ignore case, because `URL` converts host names to lowercase.
   const named = (name: string): readonly Service[] =>
     all.filter((one) => [one.name, one.replicaOf].some((own) => own?.toLowerCase() === name.toLowerCase()));
@@ -145,7 +118,6 @@ export function servicesFor(
     if (found.length === 0)
       throw new RangeError(`there is no service ${name}, only ${all.map((one) => one.name).join(', ')}`);
     const chosen = routes.choose(found);
-    used.add([...found, ...routes.possible], user);
     return all.find((one) => one.name === chosen) as Service;
   };
   const addressOf = (service: Service, name: string, port?: number | string): string => {
@@ -157,7 +129,7 @@ export function servicesFor(
     return service.address(String(chosen));
   };
 
-  /** Sends a request and follows its redirects, which may name a service just as the user's own URLs do. */
+  /** Sends a request, and follows its redirects if it asks for that. They may name a service, as the user's own URLs do. */
   const follow = async (
     given: string | URL,
     init: RequestInit,
@@ -170,23 +142,12 @@ export function servicesFor(
     const isAddress = /^[\d.]+$|^\[/.test(url.hostname);
     const node = isAddress ? undefined : find(url.hostname);
     if (node) url.host = addressOf(node, url.hostname, port);
-    else
-      used.add(
-        all.map(({ name }) => name),
-        user,
-      );
     request.node ??= node?.name ?? url.host;
-    const { method = 'GET', redirect = 'follow' } = init;
+    const { method = 'GET', redirect } = init;
     exchanges.onRequest?.({ method, url: String(given), body: textOf(init.body), node: node?.name });
-    const response = await fetch(url, { ...init, redirect: redirect === 'follow' ? 'manual' : redirect });
+    const response = await fetch(url, { ...init, redirect: 'manual' });
     const { status, headers } = response;
     const location = REDIRECTS.has(status) ? headers.get('location') : null;
-    const { pathname: path, search } = (location !== null && URL.parse(location, url.href)) || {};
-    if (path !== undefined && (path !== url.pathname || search !== url.search))
-      request.redirectedTo ??= `${path}${search}`;
-    // With 303, the header says when the result of an accepted request will be ready.
-    request.isPostponed ||=
-      (status > 300 && status !== 303 && headers.has('retry-after')) || OUTAGE_PAGE.test(path ?? '');
     if (location === null || redirect !== 'follow')
       return [response, false, { url: new URL(given).href, redirected: redirects > 0 }];
     await response.arrayBuffer();
@@ -205,13 +166,15 @@ export function servicesFor(
     );
     return [last, wasDone || becomesGet, origin.url === next.href ? { ...origin, url: shown } : origin];
   };
-  const send = async (given: string | URL, init: RequestInit = {}): Promise<Response> => {
+  const send = async (
+    given: string | URL,
+    { accept = [], ...init }: RequestOptions = {},
+  ): Promise<Response> => {
     const { host, pathname, search } = new URL(given);
     const request: Sent = {
       method: init.method ?? 'GET',
       target: `${host}${pathname}${search}`,
       body: textOf(init.body),
-      headers: new Headers(init.headers),
     };
     const stop = init.signal ? AbortSignal.any([signal, init.signal]) : signal;
     let response, body, mayBeDone, origin;
@@ -222,7 +185,7 @@ export function servicesFor(
       body = await response.arrayBuffer();
     } catch (error) {
       // A function may send a read twice, and abort the slower copy.
-      if (!(init.signal?.aborted && isRead(request) && exchanges.hasAccepted(request)))
+      if (!(init.signal?.aborted && isRead(request) && exchanges.hasAnswered(request)))
         exchanges.failed(request, error);
       throw error;
     } finally {
@@ -230,43 +193,40 @@ export function servicesFor(
     }
     const { status, statusText, headers } = response;
     const json = jsonIn(body);
-    const endsWithConnection = !headers.has('content-length') && !headers.has('transfer-encoding');
-    exchanges.mayBeCutOff ||= endsWithConnection;
-    request.mayBeTruncated = endsWithConnection && isRead(request) && status === 200 && json === undefined;
-    const page = Buffer.from(body).toString('utf8', 0, status >= 500 ? MAX_ERROR_PAGE : 4 * MAX_QUOTE);
-    const text = quote((status >= 500 && passageAboutDamage(page)) || page);
+    const usual = endingOfStatus(request, status);
+    const isFailure = status < 300 && hasError(json, !isRead(request));
+    const ending = accept.includes(status) ? 'answer' : isFailure ? 'outage' : usual;
+    const page = Buffer.from(body).toString('utf8', 0, ending === 'answer' ? 4 * MAX_QUOTE : MAX_ERROR_PAGE);
+    const text = quote((ending !== 'answer' && passageAboutDamage(page)) || page);
     const how = origin.redirected
       ? `was redirected to ${new URL(origin.url).pathname}, which returned`
       : 'returned';
-    const answer = `${request.method} ${request.target} ${how} ${status} ${text}`.trimEnd();
-    if (status >= 500) {
-      const error = new StatusError(answer, status);
-      exchanges.failed(request, error);
-      throw error;
-    }
-    // Numbers are removed, because a 429 in the body may be an id.
-    request.isPostponed ||= status >= 400 && soundsLikeRateLimit(text.replaceAll(/\d/g, ''));
-    if (status < 300 && !soundsLikeMissing(text)) Object.assign(request, errorIn(json, !isRead(request)));
-    exchanges.answered(
-      request,
-      request.isPostponed && !ROUTINE_STATUSES.includes(status) ? TOO_MANY_REQUESTS : status,
-      answer,
-    );
+    const to = REDIRECTS.has(status) ? `to ${headers.get('location')} ` : '';
+    const message = `${request.method} ${request.target} ${how} ${status} ${to}${text}`.trimEnd();
     // If a write was redirected to a page with its result, the status of that page says nothing about the write.
     exchanges.mayHaveWritten ||= mayBeDone;
-    return withOrigin(
+    const error = exchanges.responded(request, status, message, ending);
+    if (error) throw error;
+    // Both of these may be the effect of a fault, so they raise no doubt once the system has recovered.
+    const endsWithConnection = !headers.has('content-length') && !headers.has('transfer-encoding');
+    if (!isFinal && endsWithConnection && status === 200 && isRead(request) && json === undefined)
+      exchanges.doubt ??= `the response may have been cut off when ${message}`;
+    if (!isFinal && status === 404 && NO_ROUTE.test(text))
+      exchanges.doubt ??= `a gateway may have responded when ${message}`;
+    const answer = withOrigin(
       new Response(WITHOUT_BODY.has(status) ? null : body, { status, statusText, headers }),
       origin,
-      () => exchanges.inspected.add(answer),
     );
+    if (accept.includes(status)) declared.add(answer);
+    return answer;
   };
-  const sendRequest = async (request: Request): Promise<Response> => {
-    const { url, method, headers, redirect, body } = request;
+  const sendRequest = async (request: Request, init?: RequestOptions): Promise<Response> => {
+    const { url, method, headers, signal: own, body } = request;
     return await send(url, {
+      ...init,
       method,
       headers,
-      redirect,
-      signal: request.signal,
+      signal: own,
       body: body && (await request.arrayBuffer()),
     });
   };
@@ -286,13 +246,13 @@ export function servicesFor(
   return {
     fetch: (url, init) =>
       exchanges.track(
-        unobserved(() => (url instanceof Request ? sendRequest(new Request(url, init)) : send(url, init))),
+        unobserved(() =>
+          url instanceof Request ? sendRequest(new Request(url, init), init) : send(url, init),
+        ),
       ),
     exec,
     address(name, port) {
-      // Labrys cannot see what the user's own driver does with the address.
-      exchanges.mayHaveWritten = exchanges.mayBeCutOff = true;
-      used.add(named(name).map((one) => one.name));
+      running.hasOwnDriver = exchanges.mayHaveWritten = true;
       return addressOf(find(name), name, port);
     },
     signal,

@@ -8,10 +8,11 @@ import type { Random } from '../../random.ts';
 export interface Services {
   /**
    * Works like the standard `fetch`, except that the host is the name of a service, as in `http://api/orders` or
-   * `http://payments:9000/charges`. It throws an error if the status is 500 or higher, because such a response does not
-   * show whether the request took effect.
+   * `http://payments:9000/charges`. It resolves only with an answer, which has a 2xx status, 404 or 410 for a read, or a
+   * status in `accept`. Otherwise it throws an error, which has the response's `status` if there was one. It follows
+   * redirects only with `redirect: 'follow'`.
    */
-  readonly fetch: (url: string | URL | Request, init?: RequestInit) => Promise<Response>;
+  readonly fetch: (url: string | URL | Request, init?: RequestOptions) => Promise<Response>;
   /**
    * Returns the `host:port` of a service, for use with your own driver. `port` is either the port number inside the
    * container or a name from the system's `ports`, and defaults to the service's first port. If the service has
@@ -24,6 +25,11 @@ export interface Services {
   readonly signal: AbortSignal;
   /** A source of random numbers that is derived from the run's seed. */
   readonly random: Random;
+}
+
+export interface RequestOptions extends RequestInit {
+  /** The statuses that count as answers to this request, whatever the body says, as in `accept: [404, 409]`. */
+  readonly accept?: readonly number[];
 }
 
 export interface ActionContext extends Services {
@@ -95,9 +101,8 @@ export interface InvariantContext extends ActionContext {
 
 /**
  * A function that evaluates an invariant once. The invariant is violated if the function returns `false`, or if it
- * fails an assertion from `node:assert`, Chai, Vitest or Jest. If it throws any other error, or if an HTTP request or an
- * `exec` fails during the call, the invariant could not be evaluated, which never counts as a violation. A request also
- * fails if its status says to try again later, as 429 and 503 do.
+ * fails an assertion from `node:assert`, Chai, Vitest or Jest. Neither counts as a violation if the function has caught
+ * the error of a request, and no other error does.
  */
 export type Check = (context: InvariantContext) => Promise<boolean | void> | boolean | void;
 
@@ -127,7 +132,7 @@ export interface Application {
   readonly setup?: (services: Services) => Promise<unknown>;
   /**
    * The actions that the application's users perform. Labrys chooses an action at random for each call. If the action
-   * returns, it has succeeded, and its result is recorded as JSON, unless its last write was refused with a 4xx status.
+   * returns, it has succeeded, and its result is recorded as JSON, unless one of its writes got no answer.
    * If it throws `NotApplied`, it had no effect. A failed assertion is a violation. After any other error, its outcome
    * is unknown.
    */

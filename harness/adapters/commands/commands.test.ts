@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { seeded } from '../../random.ts';
 import { startProgram } from '../../support/start-program.ts';
 import { realTime } from '../../support/time-real.ts';
-import { mayHaveBeenRefused, meaningOf, reportsProblem, untilEnded } from './execute.ts';
+import { meaningOf, untilEnded } from './execute.ts';
 import {
   Drivers,
   finalCommands,
@@ -16,7 +16,7 @@ import {
   ROLES,
   selectCommands,
 } from './schedule.ts';
-import { commandsIn, printsErrors, servicesNamedIn } from './templates.ts';
+import { commandsIn } from './templates.ts';
 
 test('commands run only beside those that their roles allow', () => {
   const names = fc.subarray(ROLES.flatMap((role) => [`${role}_a`, `${role}_b`]));
@@ -53,51 +53,6 @@ const run = async (script: string, limitMs?: number) => meaningOf(await endingOf
 
 const REFUSED = 'echo "curl: (7) Failed to connect to api port 80" >&2';
 
-test.for<[string, boolean]>([
-  ['echo "k7 has two numbers"; exit 1', true],
-  ['echo "k7 has two numbers"; exit 3', true],
-  ['echo "assertion left == right failed"; exit 101', true],
-  ['echo "curl: (22) The requested URL returned error: 404"; exit 22', true],
-  ['echo "curl: (22) The requested URL returned error: 500"; exit 22', false],
-  ['echo "jq: error (at <stdin>:1): wrong price"; exit 5', true],
-  ['echo "psql: error: the database system is shutting down"; exit 2', false],
-  ['echo "expected 200, got 503"; exit 5', false],
-  ['exit 1', false],
-  ['echo "placing an order"; exit 1', false],
-  [`${REFUSED}; exit 1`, false],
-  ['echo "the request timed out"; exit 1', false],
-  ['echo "k7 was charged twice after a timeout"; exit 1', true],
-  ['echo "the connection was refused twice: ECONNREFUSED"; exit 1', false],
-  ['echo "retrying: Connection refused"; echo "k14 has the total 0"; exit 1', true],
-  ['echo "retrying: Connection refused"; echo "giving up on k14"; exit 1', false],
-  ['echo "k14 is still unpaid, giving up"; exit 1', true],
-  ['echo "ERROR 409: Conflict."; exit 1', false],
-  [`printf '  File "a.py", line 3\\n    assert get(timeout=5) == 7\\nAssertionError\\n'; exit 1`, true],
-  [`printf '  File "a.py", line 3\\n    assert get() == 7\\nTimeoutError\\n'; exit 1`, false],
-])('whether a driver that runs `%s` reports a problem: %s', async ([script, expected]) => {
-  expect(reportsProblem(await endingOf(script), (line) => line === 'placing an order')).toBe(expected);
-});
-
-test('a silent failure is a problem only in a driver that prints the errors of its requests', async () => {
-  expect(reportsProblem(await endingOf('exit 1'), () => false, true)).toBe(true);
-  expect(reportsProblem(await endingOf('exit 22'), () => false, true)).toBe(false);
-  expect(reportsProblem(await endingOf(`${REFUSED}; exit 1`), () => false, true)).toBe(false);
-});
-
-test.for<[string, boolean]>([
-  ['true', true],
-  ['echo "the shop said 503"', true],
-  ['echo "expected 409, got 200"', false],
-  ['echo "could not fetch k7"', true],
-  [`echo 'k7: unexpected answer {"error":"slow down"}'`, true],
-  [`echo 'AssertionError: 503 != 200'; echo 'Ran 1 test in 0.1s'; echo 'FAILED (failures=1)'`, true],
-  [`echo 'AssertionError: 404 != 200'; echo 'Ran 1 test in 0.1s'; echo 'FAILED (failures=1)'`, false],
-  ['echo "could not find k7"', false],
-  ['echo "k429 is gone"', false],
-])('whether a check that runs `%s` and fails may have been refused: %s', async ([script, expected]) => {
-  expect(mayHaveBeenRefused(await endingOf(`${script}; exit 1`))).toBe(expected);
-});
-
 test('the final phase repeats a check that may pass later for 20 s at each node', () => {
   const selected = { first: undefined, drivers: [], checks: ['finally_a', 'finally_b'] };
   const final = finalCommands(selected, ['n1', 'n2'], (check) => (check === 'finally_a' ? 20e9 : 0));
@@ -118,44 +73,29 @@ test('the final phase repeats a check that may pass later for 20 s at each node'
 });
 
 test.for([
-  ['head -c 3000000 /dev/urandom', 'ok'],
-  ['echo "order k7: not found"; exit 1', 'failed'],
-  ['head -c 3000 /dev/urandom; exit 1', 'error'],
-  ['printf "Bestellung f\\374r k7 fehlt"; exit 1', 'failed'],
-  [`${REFUSED}; exit 1`, 'error'],
-  [`${REFUSED}; echo "k7 is gone"; exit 1`, 'failed'],
-  [`${REFUSED}; echo "k7 is gone" >&2; exit 1`, 'failed'],
-  ['echo "{}"; echo "curl: (22) The requested URL returned error: 503" >&2; exit 22', 'error'],
-  ['echo "curl: (22) The requested URL returned error: 404" >&2; exit 22', 'failed'],
-  ['echo "k7 has a total of 503"; exit 1', 'failed'],
-  ['echo "wrong total: expected 500, got 502"; exit 1', 'failed'],
-  ['echo "expected 200, got 502"; exit 1', 'error'],
-  ['if then', 'error'],
-  [`echo "KeyError: 'SHOP_URL'"; exit 1`, 'error'],
-  ['echo "AssertionError: KeyError is not what k7 should have"; exit 1', 'failed'],
-  ['cat --no-such-option', 'error'],
-  ['echo "Exception in thread Thread-1 (check):"; echo "AssertionError: k7 is gone"', 'error'],
-  [`echo "Exception in thread Thread-1 (check):"; ${REFUSED}`, 'ok'],
-  [`printf 'status \\033[31m429\\033[0m'; exit 1`, 'error'],
-  ['echo "GET /total -> 429"; exit 1', 'error'],
-  ['echo "GET /orders/429 has no total"; exit 1', 'failed'],
-  ['echo "HTTP 429"; exit 1', 'error'],
-  ['cat < /no/such/file; exit 0', 'error'],
-  ['if no-such-program; then exit 1; fi', 'error'],
-  [`echo '{"statusCode":429}'; exit 1`, 'error'],
-  [`echo '{"status": 200, "total": 429}'; exit 1`, 'failed'],
-  ['[ "$(no-such-program)" = 1 ]', 'error'],
-  ['set -u; echo $NO_SUCH_VARIABLE', 'error'],
-  ['kill -SEGV $$', 'error'],
-  [`"${process.execPath}" -e 'require("no-such-module")'`, 'error'],
-  [`"${process.execPath}" -e 'fetch("http://127.0.0.1:2")'`, 'error'],
-])('a check that runs `%s` has the outcome %s', { timeout: 60_000 }, async ([script = '', outcome]) => {
-  expect(await run(script)).toMatchObject({ outcome });
+  ['head -c 3000000 /dev/urandom', 'answer'],
+  ['echo "order k7: not found"; exit 1', 'objection'],
+  ['exit 1', 'objection'],
+  ['echo "expected 200, got 502"; exit 1', 'objection'],
+  ['echo "AssertionError: KeyError is not what k7 should have"; exit 1', 'objection'],
+  ['echo "k7 has two numbers"; exit 3', 'outage'],
+  [`${REFUSED}; exit 7`, 'outage'],
+  ['kill -KILL $$', 'outage'],
+  ['echo "error: 429"; echo "giving up"; exit 1', 'refusal'],
+  ['echo "error: 429"', 'answer'],
+  ['echo "ConnectionRefusedError: [Errno 111] Connection refused"; exit 1', 'surprise'],
+  [`echo "KeyError: 'SHOP_URL'"; exit 1`, 'surprise'],
+  ['no-such-program', 'surprise'],
+  ['no-such-program; true', 'surprise'],
+  ['if then', 'surprise'],
+])('`%s` ends as expected: %s', async ([script = '', expected]) => {
+  const { ending, hasObjected } = meaningOf(await endingOf(script), [/error: 429/]);
+  expect(hasObjected ? 'objection' : ending).toBe(expected);
 });
 
 test('a command that hangs is killed with its children', { timeout: 60_000 }, async () => {
   expect(await run('sleep 600 & wait', 50)).toMatchObject({
-    outcome: 'error',
+    ending: 'outage',
     what: expect.stringContaining('did not finish in time') as string,
   });
 });
@@ -183,34 +123,4 @@ test('the final checks reach every replica, even of a service that is not a node
   expect(placesToCheck(['api-1', 'api-2'], services)).toEqual(['api-1', 'api-2', 'search-2', 'search-3']);
   // A command in a container chooses its own replicas.
   expect(placesToCheck([], services)).toEqual([]);
-});
-
-test.each([
-  ['curl "$LABRYS_ADDRESS/orders"', []],
-  ['curl "$LABRYS_ADDRESS_API"; psql -h "$LABRYS_ADDRESS_MY_DB_5432"', ['api-1', 'api-2', 'my-db']],
-  ['curl "$(printenv LABRYS_ADDRESS_$service)"', ['api-1', 'api-2', 'my-db', 'mail']],
-  ['for service in $LABRYS_SERVICES; do :; done', ['api-1', 'api-2', 'my-db', 'mail']],
-  ['exec python3 -m tests.order', ['api-1', 'api-2', 'my-db', 'mail']],
-])('the text of a driver shows which services it may use: %s', (script, expected) => {
-  const folder = mkdtempSync(join(tmpdir(), 'labrys-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  writeFileSync(join(folder, 'parallel_driver_order'), script);
-  const replicas = ['api-1', 'api-2'].map((name) => ({ name, replicaOf: 'api' }));
-  expect(servicesNamedIn(folder, [...replicas, { name: 'my-db' }, { name: 'mail' }])).toEqual(expected);
-});
-
-test.for<[string, boolean]>([
-  ['curl -fsS "$URL" | jq -e .paid', true],
-  ['curl --fail \\\n  --silent --show-error "$URL"', true],
-  ['curl -f "$URL"', true],
-  ['curl -sf "$URL"', false],
-  ['curl -sS -w "%{http_code}" "$URL"', false],
-  ['curl -fsS "$URL"; curl -fs "$URL"', false],
-  ['curl -fsS "$URL" 2> /dev/null', false],
-  ['python3 order.py', false],
-])('whether the script `%s` evidently prints the errors of its requests: %s', ([script, expected]) => {
-  const folder = mkdtempSync(join(tmpdir(), 'labrys-'));
-  onTestFinished(() => rmSync(folder, { recursive: true }));
-  writeFileSync(join(folder, 'driver'), script);
-  expect(printsErrors(join(folder, 'driver'))).toBe(expected);
 });

@@ -1,31 +1,12 @@
-import { join } from 'node:path';
-import type {
-  AdapterCall,
-  Call,
-  Client,
-  ClientBinding,
-  ProgramSupport,
-  StartedWorkload,
-} from '../../client.ts';
-import { EnvironmentError, ExpectedError, Inexcusable, RoutineError } from '../../errors.ts';
+import type { Call, Client, ClientBinding, ProgramSupport, StartedWorkload } from '../../client.ts';
+import { EnvironmentError, ExpectedError, RoutineError, Surprise } from '../../errors.ts';
 import { registerRun } from '../../provision/run-registry.ts';
 import { seeded } from '../../random.ts';
-import { soundsLikeDamage } from '../../support/error-kinds.ts';
-import { excerptOf, lastOutputLines } from '../../support/last-output.ts';
+import { lastOutputLines } from '../../support/last-output.ts';
 import type { System } from '../../system.ts';
 import { COMMANDS, type Evaluation, type Property } from '../../workload.ts';
 import { patienceNs } from '../patience.ts';
-import { Replicas } from '../replicas.ts';
-import {
-  hintsAtRefusal,
-  isRoutine,
-  mayHaveBeenRefused,
-  meaningOf,
-  reportsProblem,
-  untilEnded,
-  type Ending,
-  type Meaning,
-} from './execute.ts';
+import { meaningOf, untilEnded, type Meaning } from './execute.ts';
 import {
   Drivers,
   finalCommands,
@@ -39,9 +20,7 @@ import {
   commandsIn,
   containerTemplate,
   localTemplate,
-  printsErrors,
   type CommandsRun,
-  servicesNamedIn,
   type CommandCall,
   type Template,
 } from './templates.ts';
@@ -83,12 +62,9 @@ async function startCommands(run: CommandsRun, folder: string | undefined): Prom
           run,
         );
   const selection = selectCommands([...template.keys()], run.random.fork('commands'));
-  const loud = selection.drivers.filter((name) => folder !== undefined && printsErrors(join(folder, name)));
-  const executions = resources.use(new Executions(run, template, options.wait * 1000, loud));
+  const executions = resources.use(new Executions(run, template, options.wait * 1000));
   if (selection.first !== undefined) await executions.first(selection.first);
   const names = [...selection.drivers, ...selection.checks];
-  const named =
-    folder === undefined ? run.services.map(({ name }) => name) : servicesNamedIn(folder, run.services);
   const owned = resources.move();
   return {
     properties: selection.checks.map((name): Property => ({
@@ -108,11 +84,8 @@ async function startCommands(run: CommandsRun, folder: string | undefined): Prom
     },
     async open({ node, nodes }) {
       if (folder !== undefined) executions.served = nodes.map(({ name }) => name);
-      const usedServices = [...new Set([...nodes.map(({ name }) => name), ...named])];
-      const methodOf = (name: string) => (call: AdapterCall) => {
-        call.noteDetails?.({ requests: [], usedServices });
-        return executions.operation(name, folder && node.name, call);
-      };
+      const methodOf = (name: string) => (call: Call) =>
+        executions.operation(name, folder && node.name, call);
       return Object.fromEntries(names.map((name) => [name, methodOf(name)])) as Client<never>;
     },
     [Symbol.asyncDispose]: () => owned.disposeAsync(),
@@ -120,12 +93,6 @@ async function startCommands(run: CommandsRun, folder: string | undefined): Prom
 }
 
 const POLL_MS = 100;
-/** The number of different lines to remember from the output of successful driver commands. */
-const MAX_USUAL_LINES = 1000;
-
-/** Removes the keys, numbers and ids from a line of output. */
-const withoutNumbers = (line: string): string =>
-  line.replaceAll(/\w+/g, (word) => (/\d/.test(word) ? '' : word));
 
 async function untilSetUp(
   { assertions, time, signal, announce }: CommandsRun,
@@ -158,37 +125,25 @@ class Executions implements AsyncDisposable {
   /** The name of a command that had to be killed in the main phase because it did not exit on its own. */
   #killed: string | undefined;
   /** How the latest execution of each command ended. */
-  readonly #latest = new Map<
-    string,
-    { readonly kind: Meaning['kind']; readonly ending: Ending; readonly began: number }
-  >();
+  readonly #latest = new Map<string, Meaning & { readonly began: number }>();
   /**
-   * The final checks that have succeeded, and the `finally_` commands that could not reach a service. They may have
-   * changed the data, and may not expect to run again.
+   * The final checks that have succeeded, and the `finally_` commands that ended without a result. They may have changed the
+   * data, and may not expect to run again.
    */
   readonly #haveRun = new Set<string>();
-  /** The lines that driver commands have printed when they succeeded, without their numbers. */
-  readonly #usualLines = new Set<string>();
-  /** The commands that have printed an error when they could not reach a service. */
-  readonly #haveReportedOutage = new Set<string>();
-  /** The drivers whose text shows that they would do so. */
-  readonly #loud: readonly string[];
-  readonly #replicas: ReadonlyMap<string, Replicas>;
   /** The time since which each final check has failed in every execution, in nanoseconds. */
   readonly #failingSince = new Map<string, number>();
 
-  constructor(run: CommandsRun, template: Template, waitMs: number, loud: readonly string[]) {
+  constructor(run: CommandsRun, template: Template, waitMs: number) {
     this.#run = run;
-    this.#loud = loud;
     this.#template = template;
     this.#waitMs = waitMs;
-    this.#replicas = new Map([...template.keys()].filter(isDriver).map((name) => [name, new Replicas()]));
   }
 
   /** Runs the template's `first_` command. Throws an {@link EnvironmentError} if the command fails. */
   async first(name: string): Promise<void> {
-    const { outcome, what, lastLines } = await this.#execute(name, {}, this.#run.signal);
-    if (outcome === 'ok') return;
+    const { ending, what, lastLines } = await this.#execute(name, {}, this.#run.signal);
+    if (ending === 'answer') return;
     for (const line of lastOutputLines(`${name} failed`, lastLines)) this.#run.announce(line);
     throw new EnvironmentError(`${name} ${what}`, {
       hint: 'This command runs before any fault, so the test cannot begin. Its output is in clients.log in the run’s directory.',
@@ -211,76 +166,31 @@ class Executions implements AsyncDisposable {
       throw new ExpectedError(`was not run, because ${this.#killed} did not exit on its own`);
     const { via } = (value ?? {}) as Partial<FinalCheck>;
     const node = via !== undefined && this.served.includes(via) ? via : own;
-    const { kind, what, brief, lastLines, isDoubtful, ending } = await this.#execute(
-      name,
-      { node, replica: via, key: key as string | undefined },
-      signal,
-    );
-    this.#latest.set(name, { kind, ending, began });
-    if (kind !== 'failed' || !this.isFinalPhase) this.#failingSince.delete(name);
+    const meaning = await this.#execute(name, { node, replica: via, key: key as string | undefined }, signal);
+    const { ending, hasObjected, what, brief, lastLines } = meaning;
+    this.#latest.set(name, { ...meaning, began });
+    if (!hasObjected || !this.isFinalPhase) this.#failingSince.delete(name);
     else if (!this.#failingSince.has(name)) this.#failingSince.set(name, began);
-    const [replicas, used] = [this.#replicas.get(name), node === undefined ? [] : [node]];
-    const isRefused = kind !== 'ok' && isRoutine(ending);
-    if (kind === 'ok' || isRefused) replicas?.count(used, kind === 'ok' ? 'accepted' : 'refused');
-    if (kind === 'unreachable') this.#haveReportedOutage.add(name);
-    if (
-      roleOf(name) === 'finally'
-        ? kind === 'ok' || kind === 'unreachable'
-        : roleOf(name) === 'eventually' && kind === 'ok'
-    )
+    if (roleOf(name) === 'finally' ? !hasObjected : roleOf(name) === 'eventually' && ending === 'answer')
       this.#haveRun.add(name);
-    if (kind === 'ok' && !isDriver(name)) return true;
-    if (kind === 'ok') {
-      for (const line of lastLines)
-        if (this.#usualLines.size < MAX_USUAL_LINES) this.#usualLines.add(withoutNumbers(line));
-      return undefined;
+    if (ending === 'answer') return isDriver(name) ? undefined : true;
+    if (hasObjected && !isDriver(name)) {
+      const violated = `${via === undefined ? '' : `at ${via}, `}it ${what}`;
+      return this.#haveRun.has(name)
+        ? {
+            violated: `${violated}, but an earlier run of it may have changed the data`,
+            lastLines,
+            isDoubtful: true,
+          }
+        : { violated, lastLines };
     }
-    const place = via === undefined ? '' : `at ${via}, `;
-    if (kind === 'failed' && this.#haveRun.has(name))
-      return {
-        violated: `${place}it ${what}, but an earlier run of it may have changed the data`,
-        lastLines,
-        isDoubtful: true,
-      };
-    // During the load, a check is not repeated. If it says nothing, only the other commands show that requests fail.
-    const mayBeRefusal =
-      !this.isFinalPhase &&
-      mayHaveBeenRefused(ending) &&
-      (lastLines.length > 0 || this.#haveReportedOutage.size > 0);
-    // The exit code may be that of a silent request, as with `curl -sf`, `wget -q` or `timeout`.
-    const isUnexplained = !ending.hasErrorOutput && ending.code !== 1;
-    if (!isDriver(name) && kind === 'failed')
-      return {
-        violated: `${place}it ${what}`,
-        lastLines,
-        ...((isUnexplained || ((isDoubtful || mayBeRefusal) && roleOf(name) !== 'eventually')) && {
-          isDoubtful: true,
-        }),
-      };
-    // The requests of commands are expected to fail during faults. Record the first other failure of each command, so
-    // that the result shows its output.
-    const isProblem =
-      kind === 'failed' &&
-      reportsProblem(
-        ending,
-        (line) => this.#usualLines.has(withoutNumbers(line)),
-        this.#haveReportedOutage.has(name) || this.#loud.includes(name),
-      );
-    const mayBeRequest = kind !== 'late' && kind !== 'broken' && !isProblem;
-    const isNormal = mayBeRequest && isRefused;
-    const isExpected = isNormal || (mayBeRequest && this.#run.hadFaults());
-    if (!signal.aborted && !isExpected && !this.#reported.has(name)) {
+    // Record the first failure of each command that may prevent a pass, so that the result shows its output.
+    const isAllowed = ending === 'refusal' || (ending === 'outage' && this.#run.hadFaults());
+    if (!signal.aborted && !isAllowed && !this.#reported.has(name)) {
       this.#reported.add(name);
       this.#run.recordFailure(`${name} ${brief}`, lastLines);
     }
-    if (isProblem || (kind === 'broken' && !isDoubtful)) throw new Inexcusable(what);
-    // The response that made a command give up may say more than the command's own last words.
-    const damage = ending.lines.find(soundsLikeDamage);
-    if (damage !== undefined) throw new ExpectedError(`${brief}: ${excerptOf([damage])[0]}`);
-    // The judge knows routine errors by their messages, so this one needs a message of its own.
-    if (isNormal && replicas?.refusesEverything(used))
-      throw new ExpectedError(`${node} has refused every execution; it ${what}`);
-    throw new (isNormal ? RoutineError : ExpectedError)(what);
+    throw new { refusal: RoutineError, outage: ExpectedError, surprise: Surprise }[ending](what);
   }
 
   /**
@@ -288,13 +198,10 @@ class Executions implements AsyncDisposable {
    * distinguish a violated rule from a service that is unavailable or has a rate limit.
    */
   patienceFor(check: string): number {
-    const latest = this.#latest.get(check);
-    if (latest?.kind === 'unreachable') return patienceNs(isRoutine(latest.ending));
-    const since = this.#failingSince.get(check);
-    if (latest === undefined || since === undefined) return 0;
-    const patience = patienceNs(hintsAtRefusal(latest.ending));
+    const { ending, began = 0 } = this.#latest.get(check) ?? {};
+    if (ending === 'outage' || ending === 'refusal') return patienceNs(ending === 'refusal');
     // A check that has failed for this long at one node need not be repeated at the next.
-    return latest.began < since + patience ? patience : 0;
+    return began < (this.#failingSince.get(check) ?? -Infinity) + patienceNs() ? patienceNs() : 0;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -314,10 +221,10 @@ class Executions implements AsyncDisposable {
     this.#running.add(running);
     const ending = await running.finally(() => this.#running.delete(running));
     if (ending.isLate && !this.isFinalPhase) this.#killed ??= name;
-    const meaning = meaningOf(ending);
+    const meaning = meaningOf(ending, this.#run.expectedErrors);
     const prefix = `${(this.loadEnd === 0 ? 0 : began / 1e9).toFixed(3)} ${name}${call.key ? ` ${call.key}` : ''}`;
     for (const line of ending.lines) clientLog(`${prefix}: ${line}`);
-    if (meaning.outcome !== 'ok') clientLog(`${prefix} ${meaning.what}`);
-    return { ...meaning, ending };
+    if (meaning.ending !== 'answer') clientLog(`${prefix} ${meaning.what}`);
+    return meaning;
   }
 }

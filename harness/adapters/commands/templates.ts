@@ -141,49 +141,6 @@ function addressesOf(service: Service): readonly (readonly [port: string, addres
 const addressVariableOf = (words: string): string =>
   `LABRYS_ADDRESS_${words.toUpperCase().replaceAll(/\W/g, '_')}`;
 
-/** A larger file is not searched for the names of variables. */
-const MAX_SCRIPT_BYTES = 2 ** 20;
-
-/**
- * Returns the services whose address variables the files in a folder mention. It returns all services if the files do not
- * show which they use, for example because they compute the names of the variables or leave the work to another program.
- */
-export function servicesNamedIn(
-  folder: string,
-  services: readonly Pick<Service, 'name' | 'replicaOf'>[],
-): readonly string[] {
-  const all = services.map(({ name }) => name);
-  const mentioned: string[] = [];
-  for (const name of readdirSync(folder)) {
-    const path = join(folder, name);
-    const stats = statSync(path, { throwIfNoEntry: false });
-    if (!stats?.isFile() || stats.size > MAX_SCRIPT_BYTES) return all;
-    const variables = readFileSync(path, 'latin1').match(/LABRYS_(ADDRESS\w*|SERVICES)/g) ?? [];
-    if (variables.length === 0 && isDriver(name)) return all;
-    mentioned.push(...variables.filter((variable) => variable !== 'LABRYS_ADDRESS'));
-  }
-  const named = mentioned.map((variable) =>
-    services.flatMap(({ name, replicaOf = name }) =>
-      [name, replicaOf].some((one) => `${variable}_`.startsWith(`${addressVariableOf(one)}_`)) ? name : [],
-    ),
-  );
-  return named.some(({ length }) => length === 0) ? all : [...new Set(named.flat())];
-}
-
-/**
- * Returns whether a script evidently prints an error whenever one of its requests fails. That is the case if it uses
- * `curl`, always with `--fail` and without hiding its errors, and never discards stderr.
- */
-export function printsErrors(path: string): boolean {
-  if ((statSync(path, { throwIfNoEntry: false })?.size ?? Infinity) > MAX_SCRIPT_BYTES) return false;
-  const text = readFileSync(path, 'latin1').replaceAll('\\\n', ' ');
-  const calls = text.match(/\bcurl\b[^\n|;]*/g) ?? [];
-  const isLoud = (call: string): boolean =>
-    / (-[a-zA-Z]*f|--fail)/.test(call) &&
-    (/ (-[a-zA-Z]*S|--show-error)/.test(call) || !/ (-[a-zA-Z]*s|--silent)/.test(call));
-  return calls.length > 0 && calls.every(isLoud) && !/[2&]>/.test(text);
-}
-
 /**
  * Returns the environment variables that give the addresses of the services. For a service named `db`,
  * `LABRYS_ADDRESS_DB` refers to its first port, and each port also has a variable such as `LABRYS_ADDRESS_DB_5432`.

@@ -9,7 +9,7 @@ import type { OperationGenerator } from '../../workload.ts';
 import { Load, type LoadRequest } from '../load.ts';
 import { Triggers } from '../triggers.ts';
 import { SuspectNodes } from '../suspect-nodes.ts';
-import { WorkingOperations } from '../working-operations.ts';
+import { SteadyState } from '../steady-state.ts';
 import { virtualTime } from './virtual-time.ts';
 
 /** The objects through which a test can interact with a {@link Load} while it runs. */
@@ -73,7 +73,7 @@ export async function play(script: Script): Promise<Played> {
       reads: new Set(['read']),
       ignoreLateAnswers: new Set(),
       hadFaults: () => true,
-      working: new WorkingOperations({ hadFaults: () => true, healedAt: () => -Infinity }),
+      steady: new SteadyState({ hadFaults: () => true, healedAt: () => -Infinity }),
       mayAnswerAtOnce: true,
       random: seeded(1),
       triggers: new Triggers(time),

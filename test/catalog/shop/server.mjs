@@ -14,7 +14,7 @@ import { createServer, get } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-const [name, address, db, data, behavior, crash] = process.argv.slice(2);
+const [name, address, db, data, behavior, crash, words] = process.argv.slice(2);
 
 /** How long a key stays locked after its order has failed. */
 const LOCK_MS = { 'keys-stay-locked': Infinity, 'locks-expire': 30_000 };
@@ -108,7 +108,7 @@ function api() {
     lastWrite = performance.now();
     writes++;
     const [, glitch] = /^glitches-(\d+)$/.exec(behavior) ?? [];
-    if (glitch && writes >= 25 && writes < 30) return [Number(glitch), 'a glitch'];
+    if (glitch && writes >= 110 && writes < 115) return [Number(glitch), 'a glitch'];
     if (behavior === 'needs-worker' && !(await ask('worker'))[1]) return [503, 'no worker is running'];
     if (behavior === 'one-stays-read-only' && name === 'api2' && isBack())
       return [500, 'the connection is read-only'];
@@ -313,6 +313,12 @@ function api() {
 if (name === 'worker')
   setInterval(() => get(`http://${db}/heartbeat`, (reply) => reply.resume()).on('error', () => {}), 100);
 
+/** Returns the body of an error response, in which every letter and digit is replaced if the test asks for that. */
+const message = (text) =>
+  words === 'random'
+    ? text.replaceAll(/\w/g, () => String.fromCodePoint(97 + Math.floor(Math.random() * 26)))
+    : text;
+
 const handle = name === 'db' ? database() : api();
 const [host, port] = address.split(':');
 createServer(async ({ method, url, headers }, response) => {
@@ -321,9 +327,14 @@ createServer(async ({ method, url, headers }, response) => {
     const [status, body, more] = await handle(method, headers, ...url.split('/').slice(1));
     if (status === undefined) response.destroy();
     else if (status === 'cut off') response.socket.end(`HTTP/1.0 200 OK\r\n\r\n${body}`);
-    else response.writeHead(status, more).end(JSON.stringify(body));
+    else
+      response
+        .writeHead(status, more)
+        .end(status < 300 ? JSON.stringify(body) : message(JSON.stringify(body)));
   } catch {
-    if (behavior === 'loses-route') return void response.writeHead(404).end('404 page not found');
-    response.writeHead(behavior === 'blames-dependency' ? 424 : 503).end('the database cannot be reached');
+    if (behavior === 'loses-route') return void response.writeHead(404).end(message('404 page not found'));
+    response
+      .writeHead(behavior === 'blames-dependency' ? 424 : 503)
+      .end(message('the database cannot be reached'));
   }
 }).listen(Number(port), host).keepAliveTimeout = 120_000;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { defineSystem } from 'labrys';
-import { application, type ActionContext, type Application } from 'labrys/application';
+import { application, type ActionContext, type Application, type RequestOptions } from 'labrys/application';
 
 interface Row {
   readonly number: number;
@@ -9,9 +9,11 @@ interface Row {
 }
 
 const send =
-  (method: string, resource = 'orders') =>
+  (method: string, resource = 'orders', options?: RequestOptions) =>
   ({ key, node, fetch }: ActionContext) =>
-    fetch(`http://${node}/${resource}/${key}`, { method });
+    fetch(`http://${node}/${resource}/${key}`, { method, ...options });
+/** Like `order`, but a conflict is an answer. */
+const attempt = send('POST', 'orders', { accept: [409] });
 const [order, find] = [send('POST'), send('GET')];
 const rowOf = async (reply: Promise<Response>): Promise<Row> => (await (await reply).json()) as Row;
 
@@ -26,7 +28,7 @@ async function loggedIn(method: string, { key, node, fetch, session }: ActionCon
 async function redeem({ key, node, fetch }: Pick<ActionContext, 'key' | 'node' | 'fetch'>): Promise<void> {
   let accepted = 0;
   for (let i = 0; i < 3; i++)
-    if ((await fetch(`http://${node}/coupons/${key}`, { method: 'POST' })).ok) accepted++;
+    if ((await fetch(`http://${node}/coupons/${key}`, { method: 'POST', accept: [409] })).ok) accepted++;
   assert.ok(accepted === 1, `it was redeemed ${accepted} times`);
 }
 
@@ -66,9 +68,23 @@ export default defineSystem({
   options: {
     behavior: { about: 'what the shop does wrong, or does in an unusual way', default: 'plain' },
     crash: { about: 'whether the database exits on its own: never or once', default: 'never' },
+    words: { about: 'the messages of its errors: usual or random', default: 'usual' },
   },
   roles: { names: ['db', 'api', 'worker', 'mailer'], of: async ({ name }) => name.replace(/\d$/, '') },
-  expectedErrors: [/shedding load/, /this is a standby/, /the reply was lost/],
+  expectedErrors: [
+    /shedding load/,
+    /this is a standby/,
+    /the reply was lost/,
+    /the first attempt failed/,
+    /has expired/,
+    /this is a duplicate/,
+    /returned 403 "(not now|API rate limit exceeded)"/,
+    /returned 424/,
+    /returned 302 to \/(maintenance|lobby)/,
+    /error=database/,
+    // These are the words of curl and of Node's `assert`, for the tests with scripts.
+    /error: 429|429 !== 200/,
+  ],
   serves: ({ name }) => name.startsWith('api'),
   recipe: (self, [db], { options }) => ({
     command: [
@@ -80,6 +96,7 @@ export default defineSystem({
       self.data,
       options['behavior'] ?? '',
       options['crash'] ?? '',
+      options['words'] ?? '',
     ],
   }),
   ready: async (node, { signal }) => void (await fetch(`http://${node.address('http')}/`, { signal })),
@@ -101,7 +118,7 @@ export default defineSystem({
     }),
     application({
       name: 'payments',
-      actions: { order, pay: send('POST', 'payments') },
+      actions: { order, pay: send('POST', 'payments', { accept: [404] }) },
       callsPerKey: 3,
       invariants: charged,
     }),
@@ -125,7 +142,10 @@ export default defineSystem({
       actions: {
         async order(context) {
           await order(context);
-          const [page] = await Promise.all([find(context), send('GET', 'offers')(context)]);
+          const [page] = await Promise.all([
+            find(context),
+            send('GET', 'offers', { accept: [429] })(context),
+          ]);
           assert.equal(page.status, 200);
         },
       },
@@ -274,6 +294,41 @@ export default defineSystem({
       invariants: charged,
     }),
     application({
+      name: 'permissions',
+      actions: {
+        order: async (context) => (
+          await order(context),
+          await send('GET', 'receipts', { accept: [403] })(context)
+        ),
+      },
+      invariants: charged,
+    }),
+    application({
+      name: 'signups',
+      actions: {
+        order: async (context) => (
+          await send('POST', 'accounts', { accept: [409] })(context),
+          await order(context)
+        ),
+      },
+      invariants: charged,
+    }),
+    application({
+      name: 'forms',
+      actions: {
+        async order(context) {
+          const page = (await send('POST', 'orders', { accept: [303] })(context)).headers.get('location');
+          if (page?.includes('?')) throw new Error(`the form led to ${page}`);
+        },
+      },
+      invariants: {
+        'a confirmed order can be found': {
+          forEachKey: true,
+          always: async (context) => !context.acknowledged || (await find(context)).ok,
+        },
+      },
+    }),
+    application({
       name: 'hasty',
       actions: { order: async (context) => (await order(context), assert.ok((await find(context)).ok)) },
       invariants: charged,
@@ -281,7 +336,7 @@ export default defineSystem({
     application({
       name: 'careful',
       actions: {
-        order: async (context) => assert.equal((await order(context)).ok, (await find(context)).ok),
+        order: async (context) => assert.equal((await attempt(context)).ok, (await find(context)).ok),
       },
       invariants: charged,
     }),
@@ -289,7 +344,7 @@ export default defineSystem({
       name: 'exact',
       actions: {
         async order(context) {
-          const { ok } = await order(context);
+          const { ok } = await attempt(context);
           assert.equal((await find(context)).status, ok ? 200 : 404);
         },
       },
@@ -483,7 +538,7 @@ export default defineSystem({
       name: 'commands',
       actions: {
         async order(context) {
-          const { url, redirected } = (await order(context)).clone();
+          const { url, redirected } = (await send('POST', 'orders', { redirect: 'follow' })(context)).clone();
           assert.deepEqual([url, redirected], [`http://api1/orders/${context.key}`, true]);
         },
       },

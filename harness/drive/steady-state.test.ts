@@ -1,0 +1,80 @@
+import { expect, test } from 'vitest';
+import { SteadyState, type EndedCall } from './steady-state.ts';
+
+type Behavior = (call: { readonly i: number; readonly node: string }) => Partial<EndedCall> | false;
+
+const REFUSED = { ending: 'refusal', message: 'no' } as const;
+
+/** Counts 300 writes at three nodes before a fault, and 600 after it. Each ends with an answer unless it is changed. */
+function counted(before: Behavior, after: Behavior): SteadyState {
+  let healedAt = -Infinity;
+  const steady = new SteadyState({ hadFaults: () => false, healedAt: () => healedAt });
+  for (let i = 0; i < 900; i++) {
+    const [node, invokedAt] = [`n${(i % 3) + 1}`, i * 1e7];
+    if (i === 300) healedAt = invokedAt;
+    const usual = { name: 'write', node, invokedAt, endedAt: invokedAt + 1e6, key: `x${i % 10}` };
+    steady.add({ ...usual, ending: 'answer', access: 'write', ...(i < 300 ? before : after)({ i, node }) });
+  }
+  return steady;
+}
+
+const works: Behavior = () => false;
+const onlyAt =
+  (leader: string): Behavior =>
+  ({ node }) =>
+    node !== leader && REFUSED;
+const oneIn =
+  (n: number): Behavior =>
+  ({ i }) =>
+    Math.floor(i / 3) % n === 1 && REFUSED;
+
+test.for<[string, Behavior, Behavior, RegExp | undefined]>([
+  ['nothing changes', works, works, undefined],
+  ['the leader moves', onlyAt('n1'), onlyAt('n3'), undefined],
+  ['refusals stop', oneIn(2), works, undefined],
+  ['conflicts double', oneIn(10), oneIn(5), undefined],
+  ['a few calls are refused', works, oneIn(30), undefined],
+  ['surprises occur, which prevent a pass anyway', works, () => ({ ending: 'surprise' }), undefined],
+  [
+    'every fifth call is refused',
+    works,
+    oneIn(5),
+    /^write failed in 120 of 600 calls, but in only 0 of 200 at first/,
+  ],
+  ['no node leads', onlyAt('n1'), onlyAt('none'), /^write failed in 200 of 200 calls at n\d/],
+  ['a node stops', works, ({ node }) => node === 'n2' && REFUSED, /calls at n2/],
+  ['a node is slow', works, ({ i, node }) => node === 'n2' && { endedAt: i * 1e7 + 2e9 }, /calls at n2/],
+  [
+    'a key stays locked among conflicts',
+    oneIn(4),
+    (call) => (call.i % 10 === 7 ? REFUSED : oneIn(4)(call)),
+    /to x7/,
+  ],
+])('the comparison with the control if %s', ([, before, after, expected]) => {
+  const steady = counted(before, after);
+  expect(steady.declineIn(steady.since(0))?.what).toEqual(expected && expect.stringMatching(expected));
+});
+
+test('a stretch goes back until it has enough operations, but never to before the healing', () => {
+  const steady = counted(works, works);
+  const sizes = [steady.since(8e9), steady.since(8e9, 150, 0), steady.since(8e9, 500, 7e9), steady.since(0)];
+  expect(sizes.map(({ operations }) => operations)).toEqual([100, 150, 200, 600]);
+});
+
+test('a timeout is no outage if a late answer follows', () => {
+  const steady = counted(works, ({ i }) => i === 500 && { ending: 'outage' });
+  expect(steady.since(0).outages).toBe(1);
+  steady.addLateAnswer(5e9, 5e9 + 1e6);
+  expect(steady.since(0).outages).toBe(0);
+});
+
+test.for([true, false])(
+  'a node that refuses all requests stands out unless that is declared: %s',
+  (isUndeclared) => {
+    const behavior: Behavior = ({ node }) => ({
+      access: undefined,
+      ...(node === 'n2' && { ...REFUSED, isUndeclared }),
+    });
+    expect(counted(behavior, behavior).deadNode?.what.includes('at n2') ?? false).toBe(isUndeclared);
+  },
+);
