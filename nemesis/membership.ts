@@ -122,7 +122,8 @@ class MembershipChange {
           const member = memberFor(node, await this.#members.list(at));
           // The node may no longer be a member, because an earlier attempt to remove it may have succeeded without
           // returning a response.
-          if (member === undefined) return void this.removed.push(node);
+          if (member === undefined && this.#before.has(node.name)) return void this.removed.push(node);
+          if (member === undefined) throw new Error(`${at.name} does not list ${node.name} as a member`);
           if (!this.#before.has(node.name)) this.#before.set(node.name, member);
           await this.#members.remove(node, at);
           return void this.removed.push(node);

@@ -6,7 +6,7 @@ import { expect, test } from 'vitest';
 import type { Node } from '../runtime.ts';
 import type { MemberRole, Membership, System } from '../system.ts';
 import { traitsOf } from '../traits.ts';
-import { membersOf, restoreMembers } from './members.ts';
+import { membersOf, type RunMembers } from './members.ts';
 import type { Readiness } from './ready.ts';
 import { virtualTime } from './testing/virtual-time.ts';
 
@@ -132,12 +132,40 @@ test.each<readonly [Given, readonly string[]]>([
   [{ role: 'learner' }, ['promote n1 at n2']],
   // A dead voter needs no action here, because it is restarted later with its data.
   [{ role: 'voter', dead: ['n1'] }, []],
-])('after the faults, each node becomes a voter again: %j', async (given, expected) => {
-  const { time, did, nodes, readiness } = cluster(given);
-  const ignore = (): void => {};
-  await time.run(() => restoreMembers(readiness, nodes, ignore, ignore));
-  expect(did).toEqual(expected);
+])(
+  'after the faults, a node whose removal was requested becomes a voter again: %j',
+  async (given, expected) => {
+    const { time, did, nodes, readiness } = cluster(given);
+    const members = membersOf(readiness, nodes) as RunMembers;
+    await time.run(() => members.restore(() => {}));
+    expect(did).toEqual([]);
+    await time.run(() => members.remove(nodes[0], nodes[1]).then(() => members.restore(() => {})));
+    expect(did).toEqual(['remove n1 at n2', ...expected]);
+  },
+);
+
+test.each<readonly [Given, string | undefined, number]>([
+  [{ role: 'voter' }, undefined, 0],
+  [{}, 'n2 does not list n1 as a voter, although nobody asked to remove it', 30],
+  [{ refusing: ['n2'] }, 'n3 does not list n1 as a voter, although nobody asked to remove it', 30],
+  [{ role: 'learner' }, 'n1 does not list n1 as a voter, although nobody asked to remove it', 30],
+  [{ refusing: ['n1', 'n2', 'n3'] }, undefined, 0],
+])('the lists of all nodes that respond are compared: %j', async (given, expected, seconds) => {
+  const { time, nodes, readiness } = cluster(given);
+  expect(await time.run(async () => membersOf(readiness, nodes)?.disagreement(true))).toBe(expected);
+  expect(Math.round(time.now() / 1e9)).toBe(seconds);
 });
+
+test.each<Given>([{ refusing: ['n2', 'n3'] }, { starts: Array.from({ length: 400 }, () => 'ends') }])(
+  'an interrupt ends the attempts to add a node (%#)',
+  async (given) => {
+    const { time, nodes, readiness } = cluster(given);
+    const interrupt = new AbortController();
+    time.after(2000, () => interrupt.abort());
+    await time.run(async () => membersOf(readiness, nodes, interrupt.signal)?.join(nodes[0], 'voter'));
+    expect(Math.round(time.now() / 1e9)).toBe(2);
+  },
+);
 
 test('members are not changed if one node existed before the run, and learners need `promote`', () => {
   const { nodes, readiness } = cluster();

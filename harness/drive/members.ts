@@ -14,27 +14,48 @@ const retryMs = 200;
  */
 const joinTimeoutMs = 60_000;
 const readyTimeoutMs = 5000;
-const never = new AbortController().signal;
+/** How long the nodes may take to agree on their members at the end of a run. */
+const agreeTimeoutMs = 30_000;
+
+/** The members of the cluster during one run. Only a node whose membership a fault has asked to change is ever replaced. */
+export interface RunMembers extends Members {
+  /** Makes each such node a voter again, in case that a request has taken effect late. The other nodes must be running. */
+  restore(note: FaultContext['note']): Promise<void>;
+  /**
+   * Returns a clause about a node that does not list every node as a voter, or undefined if there is none. Nodes that do not
+   * respond are ignored. If `waits` is true, the nodes get some time to agree.
+   */
+  disagreement(waits: boolean): Promise<string | undefined>;
+}
 
 /**
  * Returns an object for listing and changing the cluster's members, with a timeout on every request. Returns undefined
  * if the system does not support membership changes, or if its nodes existed before the run, because only the operator
  * of such a cluster should change its members.
+ *
+ * @param interrupted ends all retries, because nothing needs to be healed after the run has been interrupted
  */
-export function membersOf(readiness: Readiness, nodes: readonly Node[]): Members | undefined {
+export function membersOf(
+  readiness: Readiness,
+  nodes: readonly Node[],
+  interrupted = new AbortController().signal,
+): RunMembers | undefined {
   const { system, settings, time } = readiness;
   const { membership } = system;
   if (membership === undefined || nodes.some(({ restartedBy }) => restartedBy !== undefined))
     return undefined;
   const request = <T>(work: (context: MembershipContext) => Promise<T>): Promise<T> =>
     withTimeout(time, changeTimeoutMs, undefined, (signal) => work({ settings, time, signal, nodes }));
+  const list: Members['list'] = (at) => request((context) => membership.list(at, context));
+  /** The nodes that a fault has asked to remove or to add. */
+  const changed = new Set<string>();
 
   const viaAnother = <T>(
     node: Node,
     first: Node | undefined,
     what: string,
     work: (at: Node) => Promise<T>,
-  ): Promise<T> => askAnyOf(time, othersOf(node, nodes, first), what, work);
+  ): Promise<T> => askAnyOf(time, interrupted, othersOf(node, nodes, first), what, work);
 
   /**
    * Adds a node to the cluster and starts it. This is retried if the new node's process exits, which happens if it
@@ -58,73 +79,81 @@ export function membersOf(readiness: Readiness, nodes: readonly Node[]): Members
       await node.start();
       if (as === 'learner') return;
       try {
-        return await untilReady(readiness, node, never);
+        return await untilReady(readiness, node, interrupted);
       } catch (error) {
-        if (time.now() >= end || (await node.state()) !== 'dead') throw error;
+        if (time.now() >= end || interrupted.aborted || (await node.state()) !== 'dead') throw error;
       }
     }
   };
 
-  const members: Members = {
+  /** Looks up a node in the cluster's member list. The other nodes are asked first. */
+  const memberOn = (node: Node, first?: Node) =>
+    askAnyOf(time, interrupted, [...othersOf(node, nodes, first), node], 'list the members', async (at) => {
+      const listed = await list(at);
+      // A removed node may still list itself as a member. Its own list is therefore trusted only if that list contains no
+      // other voter that could be queried instead.
+      if (at === node && listed.some((one) => one.role === 'voter' && one.node !== node.name))
+        throw new Error(`${node.name} is the only node that responds`);
+      return listed.find((one) => one.node === node.name);
+    });
+
+  const join: Members['join'] = async (node, as, note, first) => {
+    changed.add(node.name);
+    const member = await memberOn(node, first);
+    const { promote } = membership;
+    if (member?.role === 'learner' && as === 'voter' && promote && (await node.state()) === 'running') {
+      await viaAnother(node, first, `promote ${node.name}`, (at) =>
+        request((context) => promote.call(membership, node, at, context)),
+      );
+      await untilReady(readiness, node, interrupted);
+    } else if (member?.role !== as || !(await isReady(readiness, node)))
+      await addAndStart(node, as, note, first);
+  };
+
+  const disagreementAt = async (at: Node): Promise<string | undefined> => {
+    const listed = await list(at).catch(() => undefined);
+    const voters = new Set(listed?.flatMap(({ node, role }) => (role === 'voter' ? node : [])));
+    const missing = listed && nodes.find(({ name }) => !voters.has(name))?.name;
+    if (missing === undefined) return undefined;
+    const although = changed.has(missing) ? 'it was added again' : 'nobody asked to remove it';
+    return `${at.name} does not list ${missing} as a voter, although ${although}`;
+  };
+
+  return {
     learners: membership.promote !== undefined,
-    list: (at) => request((context) => membership.list(at, context)),
-    remove: (node, at) => request((context) => membership.remove(node, at, context)),
-    async join(node, as, note, first) {
-      const member = await memberOn(node, othersOf(node, nodes, first), members, time);
-      const { promote } = membership;
-      if (member?.role === 'learner' && as === 'voter' && promote && (await node.state()) === 'running') {
-        await viaAnother(node, first, `promote ${node.name}`, (at) =>
-          request((context) => promote.call(membership, node, at, context)),
-        );
-        await untilReady(readiness, node, never);
-      } else if (member?.role !== as || !(await isReady(readiness, node)))
-        await addAndStart(node, as, note, first);
+    list,
+    remove: (node, at) => (
+      changed.add(node.name),
+      request((context) => membership.remove(node, at, context))
+    ),
+    join: (...given) =>
+      join(...given).catch((error: unknown) => {
+        if (!interrupted.aborted) throw error;
+      }),
+    async restore(note) {
+      for (const node of nodes.filter(({ name }) => changed.has(name))) {
+        if ((await memberOn(node))?.role === 'voter') continue;
+        await join(node, 'voter', note);
+        note(`${node.name} is a voter again`, [node.name]);
+      }
+    },
+    async disagreement(waits) {
+      for (const end = time.now() + (waits ? agreeTimeoutMs * 1e6 : 0); ; await time.sleep(retryMs)) {
+        const found = (await Promise.all(nodes.map(disagreementAt))).find((one) => one !== undefined);
+        if (interrupted.aborted) return undefined;
+        if (found === undefined || time.now() >= end) return found;
+      }
     },
   };
-  return members;
-}
-
-/** Makes every node a voting member again after the faults have ended. */
-export async function restoreMembers(
-  readiness: Readiness,
-  nodes: readonly Node[],
-  log: (line: Readonly<Record<string, unknown>>) => void,
-  note: FaultContext['note'],
-): Promise<void> {
-  const members = membersOf(readiness, nodes);
-  if (members === undefined || nodes.length < 2) return;
-  for (const node of nodes) {
-    const member = await memberOn(node, othersOf(node, nodes), members, readiness.time);
-    if (member?.role === 'voter') continue;
-    log({
-      node: node.name,
-      message: `is ${member ? 'a learner' : 'not a member'} after all faults were healed`,
-    });
-    await members.join(node, 'voter', note);
-    note(`${node.name} is a voter again`, [node.name]);
-  }
 }
 
 const othersOf = (node: Node, nodes: readonly Node[], first?: Node): readonly Node[] =>
   nodes.filter((one) => one !== node).toSorted((a, b) => Number(b === first) - Number(a === first));
 
-/**
- * Looks up `node` in the cluster's member list, and returns its entry. The `others` are queried first, and `node`
- * itself last.
- */
-const memberOn = (node: Node, others: readonly Node[], members: Members, time: Time) =>
-  askAnyOf(time, [...others, node], 'list the members', async (at) => {
-    const listed = await members.list(at);
-    // A removed node may still list itself as a member. Its own list is therefore trusted only if that list contains no
-    // other voter that could be queried instead.
-    if (at === node && listed.some((one) => one.role === 'voter' && one.node !== node.name))
-      throw new Error(`${node.name} is the only node that responds`);
-    return listed.find((one) => one.node === node.name);
-  });
-
 /** Tries `work` on each running node in turn until it succeeds. Rejects if it has not succeeded after a minute. */
 async function askAnyOf<T>(
   time: Time,
+  interrupted: AbortSignal,
   nodes: readonly Node[],
   what: string,
   work: (at: Node) => Promise<T>,
@@ -132,6 +161,7 @@ async function askAnyOf<T>(
   for (const end = time.now() + joinTimeoutMs * 1e6; ; await time.sleep(retryMs)) {
     let lastError: unknown = new Error('none of them is running');
     for (const at of nodes) {
+      interrupted.throwIfAborted();
       if ((await at.state()) !== 'running') continue;
       try {
         return await work(at);

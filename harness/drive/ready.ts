@@ -269,6 +269,7 @@ function busyLine(time: Time): string {
  * are ready.
  *
  * @param note records each of these actions in the history
+ * @param onceStarted is awaited when all nodes have been started, although they may not be ready yet
  */
 export async function recover(
   readiness: Readiness,
@@ -276,6 +277,7 @@ export async function recover(
   signal: AbortSignal,
   log: (line: Readonly<Record<string, unknown>>) => void,
   note: (what: string, nodes: readonly string[]) => void,
+  onceStarted?: () => Promise<void> | undefined,
 ): Promise<void> {
   for (let attempts = 3; ; attempts--) {
     for (const node of nodes) {
@@ -287,6 +289,7 @@ export async function recover(
       note(`${state === 'paused' ? 'resume' : 'start'} ${node.name}, which is ${state}`, [node.name]);
       await (state === 'paused' ? node.resume() : node.start());
     }
+    await onceStarted?.();
     try {
       return await untilAllReady(readiness, nodes, signal);
     } catch (error) {

@@ -6,7 +6,7 @@ import { exit } from './testing/register-cluster.ts';
 import { expect, test } from 'vitest';
 import type { Fault } from '../fault.ts';
 import type { Plan } from '../record/plan.ts';
-import type { Cluster } from '../runtime.ts';
+import type { Cluster, Node } from '../runtime.ts';
 import type { System } from '../system.ts';
 import { traitsOf } from '../traits.ts';
 import { basePlan, driven, scheduled, violationsIn } from './testing/driven.ts';
@@ -68,7 +68,8 @@ test('the restart of a node that is down after the faults is recorded before it 
   expect(ofNode.map(({ name }) => name)).toEqual(['crash', 'step', 'restarted']);
 });
 
-test('a member is added again if a late message removes it after the faults', async () => {
+/** Runs a test in which n1 disappears from the list of members after the faults. */
+async function losingMember(isRequested: boolean) {
   const delays = { pendingMs: 2000 } as NonNullable<Cluster['delays']>;
   let isAdded = false;
   const membership: System['membership'] = {
@@ -79,11 +80,60 @@ test('a member is added again if a late message removes it after the faults', as
     add: async () => void (isAdded = true),
     remove: async () => {},
   };
-  const { annotations } = await driven(
+  const requesting: Fault = {
+    ...isolate,
+    async inject(context, variant) {
+      const [first, second] = context.nodes as [Node, Node];
+      if (isRequested) await context.features.members?.remove(first, second);
+      return isolate.inject(context, variant);
+    },
+  };
+  return await driven(
     { ...SHORT, faults: [scheduled(0, 'isolate', 1000, 1000)] },
-    { delays, systemFrom: (own) => ({ ...own, membership }) },
+    { delays, faults: [requesting], systemFrom: (own) => ({ ...own, membership }) },
   );
+}
+
+test('a member is added again if a late message removes it after the faults', async () => {
+  const { annotations } = await losingMember(true);
   expect(annotations.map(({ what }) => what)).toContain('n1 is a voter again');
+  expect(annotations.filter(({ name }) => name === 'checked')).toEqual([]);
+});
+
+test('a member that disappears without a request is reported, and keeps its data', async () => {
+  const { annotations, did } = await losingMember(false);
+  expect(did.join()).not.toContain('dead');
+  expect(annotations.find(({ name }) => name === 'checked')).toMatchObject({
+    what: 'members',
+    details: { reason: 'n1 does not list n1 as a voter, although nobody asked to remove it' },
+  });
+});
+
+test('nodes that have crashed are restarted before they are asked for their members', async () => {
+  const membership: System['membership'] = {
+    async list(_, { nodes }) {
+      if ((await Promise.all(nodes.map((node) => node.state()))).includes('dead'))
+        throw new Error('no majority');
+      return nodes.map(({ name }) => ({ node: name, id: name, role: 'voter' }));
+    },
+    add: async () => expect.unreachable(),
+    remove: async () => {},
+  };
+  const crashing: Fault = {
+    ...isolate,
+    async inject(context, variant) {
+      const [first, second, third] = context.nodes as [Node, Node, Node];
+      await context.features.members?.remove(first, second);
+      context.time.after(2990, () => void Promise.all([exit(second), exit(third)]));
+      return isolate.inject(context, variant);
+    },
+  };
+  const { annotations, summary } = await driven(
+    { ...SHORT, faults: [scheduled(0, 'isolate', 1000, 1000)] },
+    { faults: [crashing], systemFrom: (own) => ({ ...own, membership }) },
+  );
+  expect([summary.crashes.length, violationsIn(annotations)]).toEqual([2, []]);
+  expect(annotations.map(({ what }) => what)).toContain('final');
 });
 
 interface Tolerating {
