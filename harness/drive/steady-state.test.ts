@@ -61,6 +61,30 @@ test('a stretch goes back until it has enough operations, but never to before th
   expect(sizes.map(({ operations }) => operations)).toEqual([100, 150, 200, 600]);
 });
 
+test.for([true, false])(
+  'a key that the workload has left counts as locked only if others worked meanwhile: %s',
+  (othersWork) => {
+    const steady = new SteadyState({ hadFaults: () => true, healedAt: () => 0 });
+    for (let i = 1; i < 600; i++) {
+      const [isEarly, invokedAt] = [i < 200, i * 1e8];
+      const key = `x${(isEarly ? 0 : 10) + (i % 10)}`;
+      const isRefused = isEarly && (key === 'x1' || !othersWork);
+      const call = {
+        name: 'write',
+        node: 'n1',
+        invokedAt,
+        endedAt: invokedAt,
+        key,
+        access: 'write',
+      } as const;
+      steady.add({ ...call, ending: 'answer', ...(isRefused && REFUSED) });
+    }
+    expect(steady.declineIn(steady.since(30e9))?.what).toEqual(
+      othersWork ? expect.stringContaining('to x1') : undefined,
+    );
+  },
+);
+
 test('a timeout is no outage if a late answer follows', () => {
   const steady = counted(works, ({ i }) => i === 500 && { ending: 'outage' });
   expect(steady.since(0).outages).toBe(1);

@@ -16,7 +16,7 @@ const SUSPICIOUS = 0.02;
 const SLOW = { ns: 1e9, factor: 2 };
 /** Calls are counted in slices of time, and only the latest slices are kept. */
 const SLICES = { ns: 1e8, most: 2000 };
-/** A key is locked once its writes have all failed for this long. Labrys waits for a suspicious key until it has been idle. */
+/** A key is locked once its writes have all been refused for this long. Labrys waits for a suspicious key until it has been idle. */
 const LOCKED = { ns: 10e9, suspicious: 1e-3, idleNs: 3e9, mostKeys: 1000 };
 /** A key or a node stands out only if at least this many of its calls have failed. */
 const LEAST_CALLS = 10;
@@ -104,10 +104,11 @@ export class SteadyState {
   readonly #whole = new Stretch();
   /** For each operation that has ever been answered, the time at which the latest call that has ended was invoked. */
   readonly #triedAt = new Map<string, number>();
-  /** For each key, the writes that have failed since the latest one that was answered. */
+  /** For each key, the writes that have been refused since the latest one that was answered. */
   readonly #series = new Map<Key, Tally & { from: number; to: number }>();
   #ofAllKeys = NO_CALLS;
   #now = 0;
+  #writtenAt = -Infinity;
   #healedAt = -Infinity;
   #hasWritten = false;
   failedWrites = 0;
@@ -149,22 +150,22 @@ export class SteadyState {
     slice.count(name, node, 1, isSlow ? 1 : failures, failure);
     if (access) slice.operations++;
     this.#now = endedAt;
-    if (key !== undefined) this.#ofAllKeys = sum([this.#ofAllKeys, { calls: 1, failures, message: '' }]);
-    if (key !== undefined && failures === 0) this.#series.delete(key);
-    else if (key !== undefined && this.#series.size < LOCKED.mostKeys) {
-      const { from = endedAt, calls = 0 } = this.#series.get(key) ?? {};
-      this.#series.set(key, {
-        from,
-        to: endedAt,
-        calls: calls + 1,
-        failures: calls + 1,
-        message: message ?? '',
-      });
-    }
+    if (key !== undefined) this.#addWrite(key, ending, message ?? '');
     // Without a fault, an outage prevents a pass anyway. Only a timeout may yet turn out to be a slow answer.
     if (ending !== 'outage' || !(wasDisturbed || isNoAnswer(message ?? ''))) return;
     slice.outages++;
     slice.outage = message ?? '';
+  }
+
+  #addWrite(key: Key, ending: CallEnding, message: string): void {
+    if (ending === 'answer') this.#writtenAt = this.#now;
+    this.#ofAllKeys = sum([this.#ofAllKeys, { calls: 1, failures: Number(ending === 'refusal'), message }]);
+    // A refusal says nothing about its key while no key accepts writes.
+    if (ending === 'answer' || this.#now > this.#writtenAt + LOCKED.idleNs)
+      return void this.#series.delete(key);
+    if (ending !== 'refusal' || this.#series.size >= LOCKED.mostKeys) return;
+    const { from = this.#now, calls = 0 } = this.#series.get(key) ?? {};
+    this.#series.set(key, { from, to: this.#now, calls: calls + 1, failures: calls + 1, message });
   }
 
   /** Notes that an operation that had passed its deadline has been answered, so that it was only slow. */
