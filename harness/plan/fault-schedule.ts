@@ -260,16 +260,19 @@ function addMix(
   const [gapMs, medianMs] = [random.pick(mixGapsMs), random.pick(mixDurationsMs)];
   // The first fault of a run starts immediately, so that even a short run has a fault.
   const first = from + (schedule.length === 0 ? 0 : around(gapMs, random) / 2);
+  let active: readonly Entry[] = schedule;
   for (let at = first; at < until; at += around(gapMs, random)) {
     const duration = Math.min(around(medianMs, random), healBy - at);
-    const active = schedule.filter(({ atMs, durationMs }) => atMs + durationMs > at);
+    active = active.filter(({ atMs, durationMs }) => atMs + durationMs > at);
     // Skip kinds of fault that are already active. Partitioning a node that is already isolated, for example, would
     // have no effect.
     const inactive = mix.filter(({ name }) => active.every(({ fault }) => fault !== name));
     if (inactive.length === 0 || active.length >= maxActive || duration < minDurationMs) continue;
     const fault = random.pick(inactive);
     const variant = randomVariant(fault, random);
-    schedule.push({ fault: fault.name, variant, atMs: Math.round(at), durationMs: Math.round(duration) });
+    const entry = { fault: fault.name, variant, atMs: Math.round(at), durationMs: Math.round(duration) };
+    schedule.push(entry);
+    active = [...active, entry];
   }
 }
 

@@ -4,7 +4,7 @@ import type { Timeline } from './timeline.ts';
 import { UncaughtErrors } from './uncaught-errors.ts';
 
 /**
- * A run that exceeds this much virtual time is considered stuck. Without the limit, the nodes' timers would keep a
+ * A run that exceeds its planned length by this much virtual time is considered stuck. Without the limit, the nodes' timers would keep a
  * stuck run going forever.
  */
 const MAX_VIRTUAL_MS = 6 * 3_600_000;
@@ -21,12 +21,16 @@ export type Draining = 'checkpoint' | 'event loop';
 /**
  * Runs the simulation until `main` settles. `main` and the nodes must await only events on this timeline. Events run
  * one at a time, and all microtasks finish before virtual time advances.
+ *
+ * @param plannedMs how long the run is meant to take, in virtual milliseconds
  */
 export async function runSimulation<T>(
   timeline: Timeline,
   main: () => Promise<T>,
   draining: Draining = drainMicrotasks ? 'checkpoint' : 'event loop',
+  plannedMs = 0,
 ): Promise<T> {
+  const limitMs = plannedMs + MAX_VIRTUAL_MS;
   const run: { ended?: () => T } = {};
   using uncaught = new UncaughtErrors();
   let events = 0;
@@ -46,8 +50,10 @@ export async function runSimulation<T>(
     if (events++ % EVENTS_PER_TURN === 0) uncaught.deliver();
     if (!timeline.step())
       throw new Error('the simulation is stuck: no events are left, and the run has not ended');
-    if (timeline.now > MAX_VIRTUAL_MS)
-      throw new Error(`the simulated run has not ended after ${MAX_VIRTUAL_MS / 3_600_000} virtual hours`);
+    if (timeline.now > limitMs)
+      throw new Error(
+        `the simulated run has not ended after ${Math.round(limitMs / 3_600_000)} virtual hours`,
+      );
   };
 
   if (draining === 'checkpoint' && drainMicrotasks) {

@@ -59,7 +59,7 @@ export function simulate(
   return {
     runtime,
     time: timeOf(timeline),
-    run: (main) => runSimulation(timeline, main),
+    run: (main, plannedMs) => runSimulation(timeline, main, undefined, plannedMs),
     elements: () => copied.elements - before,
     outside: (work) => timeline.waitOutside(work),
   };

@@ -97,7 +97,8 @@ export function simulatePrograms(
     outside: (work) => timeline.waitOutside(work),
     // Stop the programs' threads here rather than relying on `main` to do it. If a program uses an unsupported feature,
     // the simulation is aborted and `main` never resumes.
-    run: (main) => runSimulation(timeline, main).finally(() => world?.[Symbol.dispose]()),
+    run: (main, plannedMs) =>
+      runSimulation(timeline, main, undefined, plannedMs).finally(() => world?.[Symbol.dispose]()),
     saveData(folder) {
       for (const { name, disk } of world?.machines ?? [])
         for (const [path, bytes] of disk.contents()) {
