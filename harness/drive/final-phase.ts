@@ -20,6 +20,8 @@ const leaderPollMs = 250;
 const patienceSeconds = 20;
 /** The length of one round of final reads. After each round, the clients switch to other nodes. */
 const roundSeconds = 5;
+/** The most reads in one round. Handing out a read takes longer the more reads the round has. */
+const readsPerRound = 20_000;
 const pauseMs = 500;
 
 const SHARDS_HINT =
@@ -204,7 +206,10 @@ export class FinalPhase {
       this.#clientsAt = target?.name;
       load.replaceClients((i) => target ?? (nodes[(first + i) % nodes.length] as Node));
       // The reads may have timed out only because they ran concurrently.
-      const reads = untilAnswered(target ? atLeader : unanswered, isStalled ? 1 : Infinity);
+      const reads = untilAnswered(
+        (target ? atLeader : unanswered).slice(0, readsPerRound),
+        isStalled ? 1 : Infinity,
+      );
       await load.run({ ...phase, seconds: roundSeconds }, this.#keys.follow(reads), signal);
       isStalled = this.#keys.answers === answers;
       if (isStalled) await time.sleep(pauseMs, signal).catch(() => {});

@@ -12,7 +12,7 @@ interface FinalKey {
   tries: number;
   isAnswered: boolean;
   /** The nodes that have served a read of the key themselves. */
-  readonly answeredAt: Set<string>;
+  answeredAt: readonly string[];
 }
 
 /**
@@ -89,7 +89,7 @@ export class UnreadKeys {
     // once, at any node.
     const hasKeys = this.#final.entries().some(([key, { read }]) => key !== undefined && read);
     const unread = [...this.#final].flatMap(([key, one]) => {
-      const isRead = node === undefined ? one.isAnswered : one.answeredAt.has(node);
+      const isRead = node === undefined ? one.isAnswered : one.answeredAt.includes(node);
       return isRead || (key === undefined && hasKeys && one.isAnswered) ? [] : one;
     });
     return unread.toSorted((a, b) => a.tries - b.tries).flatMap(({ read }) => read ?? []);
@@ -107,16 +107,17 @@ export class UnreadKeys {
       if (isOk || isRefused) this.erred.get(node)?.delete(used);
       else this.erred.set(node, (this.erred.get(node) ?? new Map<Key | undefined, Read>()).set(used, read));
       this.#notePattern(used, read);
-      const before = state.answeredAt.size + Number(state.isAnswered);
+      const before = state.answeredAt.length + Number(state.isAnswered);
       state.tries++;
       state.isAnswered ||= isOk;
-      if (isOk && this.#answersItself(node)) state.answeredAt.add(node);
-      this.answers += state.answeredAt.size + Number(state.isAnswered) - before;
+      if (isOk && this.#answersItself(node) && !state.answeredAt.includes(node))
+        state.answeredAt = state.answeredAt.concat(node);
+      this.answers += state.answeredAt.length + Number(state.isAnswered) - before;
     }
   }
 
   #stateOf(key: Key | undefined): FinalKey {
-    const state = this.#final.get(key) ?? { tries: 0, isAnswered: false, answeredAt: new Set() };
+    const state = this.#final.get(key) ?? { tries: 0, isAnswered: false, answeredAt: [] };
     this.#final.set(key, state);
     return state;
   }

@@ -3,6 +3,12 @@ import { spread } from './final-reads.ts';
 
 /** The maximum number of deleted keys that the final phase reads. */
 const FINAL_KEYS = 100;
+/**
+ * After this many keys, which take about half a million operations, deletes become {@link SLOWDOWN} times as rare.
+ * Labrys must remember every key, and most keys of a long test would otherwise be deleted ones.
+ */
+const MANY_KEYS = 10_000;
+const SLOWDOWN = 10;
 const STEPS = ['write', 'read', 'delete', 'read'] as const;
 
 /**
@@ -47,6 +53,7 @@ export class DeletedKeys {
     if (--this.#due > 0) return undefined;
     this.#due = Math.min(this.#interval, 1 + Math.floor((this.#steps ?? Infinity) / STEPS.length));
     if (this.#steps === undefined) return { f: 'delete', key: keyOf(0) };
+    if (this.#steps >= MANY_KEYS * STEPS.length) this.#due *= SLOWDOWN;
     const [latest, step] = [Math.floor(this.#steps / STEPS.length), this.#steps++ % STEPS.length];
     const number = step === 0 ? latest : step === 1 ? random.below(latest) : latest - 1;
     return { f: STEPS[step] as (typeof STEPS)[number], key: keyOf(number) };
