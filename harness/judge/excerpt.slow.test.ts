@@ -9,7 +9,7 @@ import { Excerpts } from './excerpt.ts';
 /**
  * Replays a history through a recorder, and yields an excerpt after every `events` events. Writes of 0 become deletes.
  */
-function* excerptsOf(
+async function* excerptsOf(
   history: Iterable<ReturnType<History['operation']>>,
   excerpts: Excerpts,
   events: number,
@@ -28,7 +28,7 @@ function* excerptsOf(
   );
   for (const [i, [, step]] of steps.toSorted(([a], [b]) => a - b || 0).entries()) {
     step();
-    if (i % events === events - 1 || i === steps.length - 1) yield readJsonl(excerpts.next()).history;
+    if (i % events === events - 1 || i === steps.length - 1) yield readJsonl(await excerpts.next()).history;
   }
 }
 
@@ -47,6 +47,7 @@ test('no excerpt of a linearizable history violates a model, however much is for
   });
   const limits = fc.record({
     operations: fc.integer({ min: 0, max: 40 }),
+    added: fc.constantFrom(Infinity, 3, 10),
     updatesPerKey: fc.integer({ min: 0, max: 8 }),
     readsPerKey: fc.integer({ min: 0, max: 8 }),
     filterBits: fc.constantFrom(8, 256, 2 ** 16),
@@ -55,7 +56,7 @@ test('no excerpt of a linearizable history violates a model, however much is for
     fc.asyncProperty(load, limits, fc.integer({ min: 5, max: 40 }), async (shape, limit, events) => {
       const { history } = registerHistory({ ...shape, operations: 80, clients: 4 });
       const excerpts = new Excerpts(limit);
-      for (const excerpt of excerptsOf(history, excerpts, events)) {
+      for await (const excerpt of excerptsOf(history, excerpts, events)) {
         expect(excerpts.size).toBeLessThanOrEqual(limit.operations);
         expect(
           await violates(excerpt, ['linearizable', 'regular', 'sequential', 'causal', ...SESSION_GUARANTEES]),
@@ -70,7 +71,11 @@ test.each([1, 2, 3])(
   async (seed) => {
     const { history } = registerHistory({ operations: 5000, clients: 5, keys: 5, stale: 1, seed });
     const found = [];
-    for (const excerpt of excerptsOf(history, new Excerpts({ updatesPerKey: 50, filterBits: 2 ** 20 }), 500))
+    for await (const excerpt of excerptsOf(
+      history,
+      new Excerpts({ updatesPerKey: 50, filterBits: 2 ** 20 }),
+      500,
+    ))
       found.push(await violates(excerpt, ['linearizable']));
     expect(found.indexOf(true)).toBeGreaterThan(0.85 * found.length);
   },

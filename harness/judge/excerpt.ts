@@ -1,4 +1,4 @@
-import { crc32 } from 'node:zlib';
+import { setImmediate } from 'node:timers/promises';
 import type { Key, Outcome } from 'knossos-js';
 import { BufferedLines, endLine, invokeLine, jsonOf } from '../record/lines.ts';
 import type { Recorder } from '../record/recorder.ts';
@@ -8,6 +8,11 @@ import type { Time } from '../time.ts';
 export interface ExcerptLimits {
   /** The maximum number of operations across all keys. Beyond this limit, the least recently used keys are evicted. */
   readonly operations: number;
+  /**
+   * The maximum number of operations that are added between two excerpts. Later ones are evicted at once, so that the
+   * cost of an excerpt does not depend on the rate of the load.
+   */
+  readonly added: number;
   /**
    * How many recent operations are retained for each key. `updatesPerKey` applies to updates, and `readsPerKey` to all
    * other operations.
@@ -24,6 +29,7 @@ export interface ExcerptLimits {
 
 const LIMITS: ExcerptLimits = {
   operations: 100_000,
+  added: Infinity,
   updatesPerKey: 300,
   readsPerKey: 30,
   filterBits: 2 ** 27,
@@ -38,6 +44,9 @@ const MAX_UNKNOWN = 1000;
  * sessions start here, above any session number that the driver uses.
  */
 const OWN_SESSIONS = 2 ** 30;
+
+/** The number of operations or lines that are processed in one turn of the event loop, which takes a few milliseconds. */
+const PER_TURN = 4000;
 
 interface Event {
   readonly index: number;
@@ -81,6 +90,9 @@ export class Excerpts {
   readonly #open = new Map<number, Operation>();
   readonly #changed = new Set<Key>();
   readonly #forgotten: Uint8Array;
+  #added = 0;
+  /** The index of the latest completion. */
+  #latest = -1;
   #hasForgotten = false;
   #isClosed = false;
 
@@ -96,6 +108,11 @@ export class Excerpts {
       invoke: (process, node, f, key, input, session) => {
         const index = recorder.invoke(process, node, f, key, input, session);
         if (this.#isClosed) return index;
+        if (++this.#added > this.#limits.added) {
+          this.#open.delete(process);
+          if (f !== 'read') this.#forget({ f, key: key ?? '', input });
+          return index;
+        }
         const operation = {
           call: { index, time: time.now() },
           process,
@@ -116,6 +133,7 @@ export class Excerpts {
         const operation = this.#open.get(process);
         if (type !== 'info') this.#open.delete(process);
         if (operation === undefined) return index;
+        this.#latest = index;
         operation.session = session ?? operation.session;
         operation.end = { index, time: time.now(), type, output, node };
         if (type === 'ok' && f === 'read') this.#register(operation.key).reads.push(operation);
@@ -127,22 +145,34 @@ export class Excerpts {
 
   /**
    * Returns the next excerpt, in the format of `history.jsonl`. Takes time linear in the excerpt's length and in the
-   * number of retained keys.
+   * number of retained keys. The excerpt has the events up to the call, although most of the work is done in later turns
+   * of the event loop, so that it does not delay the clients.
    */
-  next(): Buffer {
+  async next(): Promise<Buffer> {
     const operations: Operation[] = [];
     for (const key of this.#changed) {
       const register = this.#register(key);
       this.#registers.delete(key);
       this.#registers.set(key, register);
-      for (const operation of [...register.updates, ...register.reads]) {
-        const remaining = this.#withoutForgottenCauses(operation);
-        if (remaining) operations.push(remaining);
-      }
+      for (const kept of [register.updates, register.reads]) for (const one of kept) operations.push(one);
     }
     this.#changed.clear();
+    const latest = this.#latest;
+    const remaining: Operation[] = [];
+    for (const [i, operation] of operations.entries()) {
+      if (i % PER_TURN === PER_TURN - 1) await setImmediate();
+      // A later result may depend on updates that are not in this excerpt. An operation that may still change is copied.
+      const { end } = operation;
+      const isFinal = end !== undefined && end.index <= latest && end.type !== 'info';
+      const one = this.#withoutForgottenCauses(
+        isFinal ? operation : { ...operation, end: end && end.index <= latest ? end : undefined },
+      );
+      if (one) remaining.push(one);
+    }
+    const lines = await linesOf(remaining);
     this.#forgetOldest();
-    return linesOf(operations);
+    this.#added = 0;
+    return lines;
   }
 
   /**
@@ -152,6 +182,11 @@ export class Excerpts {
   close(): void {
     this.#isClosed = true;
     for (const kept of [this.#registers, this.#open, this.#changed]) kept.clear();
+  }
+
+  /** Whether some operations since the previous excerpt were left out, because there were too many. */
+  get isSaturated(): boolean {
+    return this.#added > this.#limits.added;
   }
 
   /** The number of operations that are currently kept in memory. */
@@ -182,7 +217,7 @@ export class Excerpts {
     const { f, key, input, end } = operation;
     if (f === 'read') return this.#mayBeForgotten(entryOf(key, end?.output)) ? undefined : operation;
     if (f !== 'cas' || end?.type === 'fail') return operation;
-    if (end?.output === false) return this.#mayBeForgotten(String(key)) ? undefined : operation;
+    if (end?.output === false) return this.#mayBeForgotten(hashOf(String(key))) ? undefined : operation;
     const [from, to] = input as readonly unknown[];
     return this.#mayBeForgotten(entryOf(key, from)) ? { ...operation, f: 'write', input: to } : operation;
   }
@@ -190,45 +225,45 @@ export class Excerpts {
   #forgetOldest(): void {
     const { operations, updatesPerKey, readsPerKey } = this.#limits;
     for (const { updates, reads } of this.#registers.values()) {
-      this.#forget(updates.splice(0, updates.length - updatesPerKey));
+      for (const update of updates.splice(0, updates.length - updatesPerKey)) this.#forget(update);
       reads.splice(0, reads.length - readsPerKey);
     }
     let excess = this.size - operations;
     for (const [key, { updates, reads }] of this.#registers) {
       if (excess <= 0) break;
       excess -= updates.length + reads.length;
-      this.#forget(updates);
+      for (const update of updates) this.#forget(update);
       this.#registers.delete(key);
     }
   }
 
-  #forget(updates: readonly Operation[]): void {
-    this.#hasForgotten ||= updates.length > 0;
-    for (const { f, key, input } of updates)
-      for (const entry of [
-        String(key),
-        entryOf(key, f === 'cas' ? (input as readonly unknown[])[1] : input),
-      ]) {
-        const bit = this.#bitOf(entry);
-        this.#forgotten[bit >>> 3]! |= 1 << (bit & 7);
-      }
+  #forget({ f, key, input }: Pick<Operation, 'f' | 'key' | 'input'>): void {
+    this.#hasForgotten = true;
+    const ofKey = hashOf(String(key));
+    for (const entry of [ofKey, entryOf(key, f === 'cas' ? (input as readonly unknown[])[1] : input)]) {
+      const bit = entry % this.#limits.filterBits;
+      this.#forgotten[bit >>> 3]! |= 1 << (bit & 7);
+    }
   }
 
-  #mayBeForgotten(entry: string): boolean {
-    const bit = this.#bitOf(entry);
+  #mayBeForgotten(entry: number): boolean {
+    const bit = entry % this.#limits.filterBits;
     return ((this.#forgotten[bit >>> 3] as number) & (1 << (bit & 7))) !== 0;
-  }
-
-  #bitOf(entry: string): number {
-    return crc32(entry) % this.#limits.filterBits;
   }
 }
 
 /** Returns the Bloom filter entry for a key and a value. A delete is treated as writing `null`. */
-const entryOf = (key: Key, value: unknown): string => `${key} ${jsonOf(value ?? null)}`;
+const entryOf = (key: Key, value: unknown): number => hashOf(jsonOf(value ?? null), ~hashOf(String(key)));
+
+/** Returns the 32-bit FNV-1a hash of a text. For short texts, it is several times faster than a call into Node. */
+function hashOf(text: string, start = 0x811c9dc5): number {
+  let hash = start;
+  for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x01000193);
+  return hash >>> 0;
+}
 
 /** Serializes the invocations and completions of these operations, in their original order. */
-function linesOf(operations: readonly Operation[]): Buffer {
+async function linesOf(operations: readonly Operation[]): Promise<Buffer> {
   const slots = 2 * operations.length;
   const events: number[] = [];
   for (const [i, { call, end }] of operations.entries()) {
@@ -236,7 +271,8 @@ function linesOf(operations: readonly Operation[]): Buffer {
     if (end) events.push(end.index * slots + 2 * i + 1);
   }
   const lines = new BufferedLines();
-  for (const event of Float64Array.from(events).sort()) {
+  for (const [i, event] of Float64Array.from(events).sort().entries()) {
+    if (i % PER_TURN === PER_TURN - 1) await setImmediate();
     const slot = event % slots;
     lines.add(lineOf(operations[slot >> 1] as Operation, slot % 2 === 1));
   }

@@ -13,6 +13,8 @@ import type { Store } from './store.ts';
 const WATCH_MS = 2000;
 /** The pause after a check is at least this many times as long as the check, so that checks do not starve the nodes. */
 const PAUSE_FACTOR = 4;
+/** The same for a load that is too fast to be checked completely, and probably needs all the processor time there is. */
+const SATURATED_PAUSE_FACTOR = 20;
 /** The interval at which a simulation's CPU time is polled. */
 const POLL_MS = 250;
 /**
@@ -21,6 +23,11 @@ const POLL_MS = 250;
  * ones would slow the run down noticeably.
  */
 const KEPT_IN_SIMULATION = 5000;
+/**
+ * On real nodes, the checks compete with the clients. They see every operation up to a rate of about 4,000 per second,
+ * and beyond that only the first operations after each check.
+ */
+const ON_REAL_NODES = { added: 10_000, operations: 30_000 };
 
 export interface HistoryWatch {
   /** The recorder that the driver must use, so that the checks see its events. */
@@ -55,7 +62,12 @@ export function watchHistory(
   if (!plan.stopOnViolation && (!hasExcerpts || store.folder === undefined || plan.unconfirmed))
     return undefined;
   const isBesideSimulation = prepared.runtime.traits.hasVirtualTime && !plan.stopOnViolation;
-  const limits = isBesideSimulation ? { operations: KEPT_IN_SIMULATION } : {};
+  const { hasVirtualTime } = prepared.runtime.traits;
+  const limits = isBesideSimulation
+    ? { operations: KEPT_IN_SIMULATION }
+    : hasVirtualTime
+      ? {}
+      : ON_REAL_NODES;
   const excerpts = hasExcerpts ? new Excerpts(limits) : undefined;
   const observed = excerpts?.observe(recorder, environment.time) ?? recorder;
   /**
@@ -78,15 +90,15 @@ export function watchHistory(
     return observed.annotate(...annotation);
   };
   const check = async (signal: AbortSignal): Promise<string | undefined> =>
-    certain ?? (await violationSoFar(prepared, excerpts?.next() ?? store.history(), signal));
+    certain ?? (await violationSoFar(prepared, (await excerpts?.next()) ?? store.history(), signal));
   const { time } = environment;
-  let lastCheckMs = 0;
+  let pauseMs = 0;
   const nextCheck = async (signal: AbortSignal): Promise<string | undefined> => {
     if (isBesideSimulation) return await afterProcessorTime(WATCH_MS, signal).then(() => check(signal));
-    await time.sleep(Math.max(WATCH_MS, PAUSE_FACTOR * lastCheckMs), signal);
-    const began = time.now();
+    await time.sleep(Math.max(WATCH_MS, pauseMs), signal);
+    const [began, factor] = [time.now(), excerpts?.isSaturated ? SATURATED_PAUSE_FACTOR : PAUSE_FACTOR];
     const sentence = await environment.outside(() => check(signal));
-    lastCheckMs = (time.now() - began) / 1e6;
+    pauseMs = (factor * (time.now() - began)) / 1e6;
     return sentence;
   };
   return {
