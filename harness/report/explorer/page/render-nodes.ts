@@ -26,9 +26,10 @@ export function renderNodes(scene: Scene): void {
         ctx.fillStyle = colours[intervalTokens[kind]];
         ctx.fillRect(a, top, Math.max(2, b - a), height);
         if (kind === 'deposed') stripes(scene, Math.max(a, layout.gutter), Math.min(b, width), top, height);
-        font(ctx, 10, 600);
         const left = Math.max(a, layout.gutter) + 5;
         const room = Math.min(b, width) - left - 2;
+        if (room <= 0) continue;
+        font(ctx, 10, 600);
         const candidates = kind === 'deposed' ? [label] : shortLabels({ label, term });
         const text = candidates.find((candidate) => ctx.measureText(candidate).width <= room) ?? '';
         const needsBackground = layout.messagesShown || kind === 'deposed';

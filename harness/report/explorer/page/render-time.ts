@@ -34,6 +34,8 @@ function bands(scene: Scene): void {
     font(ctx, 11, 600);
     ctx.fillStyle = '#1a1300';
     for (const { what, a, b } of visible) {
+      // A long run has thousands of faults that are too narrow for a label.
+      if (b - a < 8) continue;
       // Truncate the label where the next fault begins.
       const end = visible.reduce((least, next) => (next.a > a ? Math.min(least, next.a) : least), b);
       const left = Math.max(a, layout.gutter) + 5;
