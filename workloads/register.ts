@@ -75,6 +75,7 @@ const register: Workload<RegisterOps, RegisterOptions> = {
   variations: { keys: [2, 2, 5, 30], perKey: [60, 250], read: [2, 5], cas: [0, 2, 4] },
   reads: ['read'],
   hasRegisters: true,
+  operationsPerKey: ({ perKey }) => perKey,
   optional: ['delete'],
   allowedValues: {
     keys: wholeNumber(),

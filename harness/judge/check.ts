@@ -34,13 +34,16 @@ export interface CheckBudget {
   readonly processorMs?: number;
 }
 
-type Recorded = Pick<ReadHistory, 'history' | 'annotations'>;
+type Recorded = Pick<ReadHistory, 'history' | 'annotations'> & {
+  /** If the history is part of a longer one, the ids that its operations have there. */
+  readonly ids?: Int32Array | undefined;
+};
 
 /** Checks a history with one of the workload's checkers. `checker` is its index in the workload's list. */
 export async function check(
   { workload, options, models, nodes, electionSeconds }: Subject,
   checker: number,
-  { history, annotations }: Recorded,
+  { history, annotations, ids }: Recorded,
   { deadline, memoryBytes, defersMap, processorMs }: CheckBudget,
 ): Promise<Checked> {
   const selected = workload.checkers(options, models)[checker];
@@ -57,11 +60,11 @@ export async function check(
   };
   const verdict = await selected.check(history, context);
   const overload = verdict.valid === false && overloadIn(annotations, context.healedAt);
-  if (!overload || !Number.isFinite(context.healedAt)) return checkedOf(verdict, history, annotations);
+  if (!overload || !Number.isFinite(context.healedAt)) return checkedOf(verdict, history, annotations, ids);
   // The machine was overloaded while the system had to catch up. The violation stands only if it does not depend on
   // that deadline, so check the history again as if the faults had never been healed.
   const patient = await selected.check(history, { ...context, healedAt: Infinity });
-  if (patient.valid === false) return checkedOf(patient, history, annotations);
+  if (patient.valid === false) return checkedOf(patient, history, annotations, ids);
   const reason = `the system had not caught up at the end, but ${describeOverload(overload)}; repeat the test when the machine has less to do`;
   return {
     verdict: {

@@ -1,11 +1,13 @@
 import type { Anomaly, History, Verdict } from 'knossos-js';
+import { withOriginalIds } from 'knossos-js/authoring';
 import { passive, withDecisiveAppends } from 'knossos-js/results';
-import type { Counterexample } from '../record/result.ts';
+import type { Counterexample, ShownOperation } from '../record/result.ts';
 import { mostTelling, shownOf, withRejectedWrite } from './counterexample.ts';
 import { finalReadsDiffer, lostWrites } from './lost-writes.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
 import { annotationsNamed, type Annotation } from '../record/annotations.ts';
 import { quotesIn, reportOf } from '../record/node-reports-check.ts';
+import { masked } from '../support/secrets.ts';
 
 /**
  * A checker's verdict, together with the anomaly to show in the report. The anomaly's operations are included, so the
@@ -19,13 +21,20 @@ export interface Checked {
 }
 
 /** The maximum number of anomalies per check in `result.json`. The others can still be found in the history. */
-const MAX_ANOMALIES = 100;
+export const MAX_ANOMALIES = 100;
 
 /**
  * Prepares a verdict for the result. Adds the operations to show, and removes the parts whose size grows with the
  * history.
+ *
+ * @param ids the ids by which the result must refer to the operations, if `history` is part of a longer one
  */
-export function checkedOf(found: Verdict, history: History, annotations: readonly Annotation[]): Checked {
+export function checkedOf(
+  found: Verdict,
+  history: History,
+  annotations: readonly Annotation[],
+  ids?: Int32Array,
+): Checked {
   const [verdict, loss] = withLostWrites(found, history, annotations);
   const reported = annotationsNamed(annotations, 'violation').flatMap((annotation) =>
     quotesIn(reportOf(annotation)),
@@ -37,13 +46,8 @@ export function checkedOf(found: Verdict, history: History, annotations: readonl
   const anomaly = chosen && withRejectedWrite(withDecisiveAppends(chosen, history), history);
   // A valid verdict includes an ordering of all operations as its proof. Drop it, because it is as long as the history
   // and can be recomputed.
-  const {
-    proof: _,
-    order: __,
-    isMapDeferred,
-    anomalies,
-    ...rest
-  } = verdict as Verdict & { readonly order?: unknown };
+  const { proof: _, order: __, ...brief } = verdict as Verdict & { readonly order?: unknown };
+  const { isMapDeferred, anomalies, ...rest } = ids ? withOriginalIds(brief, ids) : brief;
   const kept = anomalies.slice(0, MAX_ANOMALIES).map(inBrief);
   return {
     verdict: {
@@ -53,9 +57,28 @@ export function checkedOf(found: Verdict, history: History, annotations: readonl
       ...(kept.length < anomalies.length && { facts: { ...rest.facts, anomalies: anomalies.length } }),
     },
     ...(isMapDeferred && verdict.valid === true && { isMapDeferred }),
-    ...(anomaly && { shown: shownOf(anomaly, history) }),
+    ...(anomaly && { shown: withIds(shownOf(anomaly, history), ids) }),
   };
 }
+
+function withIds(shown: NonNullable<Checked['shown']>, ids: Int32Array | undefined): Checked['shown'] {
+  if (ids === undefined) return shown;
+  const { anomaly, operations, longestOrder } = shown;
+  const renumbered = (one: ShownOperation): ShownOperation => ({ ...one, id: ids[one.id] as number });
+  const { anomalies } = withOriginalIds({ checker: '', valid: false, anomalies: [anomaly], facts: {} }, ids);
+  const last = longestOrder?.last.map((one) => ({ ...one, operation: renumbered(one.operation) })) ?? [];
+  return {
+    ...shown,
+    anomaly: anomalies[0] as Anomaly,
+    operations: operations.map(renumbered),
+    ...(longestOrder && { longestOrder: { ...longestOrder, last } }),
+  };
+}
+
+/** Returns the result of a checker that crashed, or that had to be stopped. */
+export const withoutResult = (checker: string, reason: string): Checked => ({
+  verdict: { checker, valid: 'unknown', reason: masked(reason), anomalies: [], facts: {} },
+});
 
 /** Returns an anomaly without the details that only the counterexample needs. */
 function inBrief(anomaly: Anomaly): Anomaly {

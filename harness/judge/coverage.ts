@@ -1,6 +1,7 @@
 import type { History } from 'knossos-js';
 import { OK } from 'knossos-js/results';
 import { kindOfError } from '../support/error-kinds.ts';
+import type { Sample } from '../record/long/sample.ts';
 import { injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
 import { lowerBound } from '../support/lower-bound.ts';
 
@@ -70,7 +71,7 @@ function neverSuccessful(history: History): Pick<Coverage, 'neverOk'> {
 }
 
 function leastTested(
-  { callTime, returnTime }: History,
+  { callTime, returnTime, weights }: Sample,
   faults: readonly RecordedFault[],
 ): Coverage['leastTestedFault'] {
   if (faults.length === 0) return undefined;
@@ -79,13 +80,17 @@ function leastTested(
   const ended = new Float64Array(starts.length + 1);
   for (let id = 0; id < returnTime.length; id++) {
     const time = returnTime[id] as number;
-    ended[lowerBound(0, starts.length, (i) => (starts[i] as number) <= time)]!++;
+    ended[lowerBound(0, starts.length, (i) => (starts[i] as number) <= time)]! += weights?.[id] ?? 1;
   }
   for (let i = 1; i < starts.length; i++) ended[i]! += ended[i - 1] as number;
+  /** In a sample, the number of operations that each row and the rows before it stand for. */
+  const upTo = weights?.slice();
+  if (upTo) for (let id = 1; id < upTo.length; id++) upTo[id]! += upTo[id - 1] as number;
   return faults
     .map((fault) => {
       const { from, to = Infinity } = fault;
-      const called = countBelow(callTime, nanoseconds(to) + 1);
+      const rows = countBelow(callTime, nanoseconds(to) + 1);
+      const called = upTo?.[rows - 1] ?? rows;
       return { fault, operations: called - (ended[countBelow(starts, nanoseconds(from))] as number) };
     })
     .reduce<Coverage['leastTestedFault']>(

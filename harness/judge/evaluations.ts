@@ -1,6 +1,6 @@
-import type { History } from 'knossos-js';
 import { OK } from 'knossos-js/results';
 import { annotationsNamed, type Annotation, type AnnotationNamed } from '../record/annotations.ts';
+import { operationsIn, type Sample } from '../record/long/sample.ts';
 
 /** Returns whether a property is evaluated by operations that have its name, as invariants and check commands are. */
 export const isEvaluatedByOperations = ({
@@ -13,14 +13,14 @@ export const isEvaluatedByOperations = ({
  * those, and many send no request, so they must not make failures look rare.
  */
 export function countWithoutEvaluations(
-  { length, names, f, outcome }: History,
+  { length, names, f, outcome, weights }: Sample,
   annotations: readonly Annotation[],
 ): number {
   const declared = annotationsNamed(annotations, 'property').filter(({ details }) =>
     isEvaluatedByOperations(details),
   );
   const isCheck = names.map((name) => declared.some(({ what }) => what === name));
-  let count = length;
+  let count = operationsIn({ length, weights });
   for (let id = 0; id < length; id++) if (isCheck[f[id] as number] && outcome[id] === OK) count--;
   return count;
 }

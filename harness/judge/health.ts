@@ -1,6 +1,7 @@
 import type { History } from 'knossos-js';
 import { OK } from 'knossos-js/results';
 import { majorityOf } from '../quorum.ts';
+import { operationsIn, type Sample } from '../record/long/sample.ts';
 import { mainPhase } from '../record/main-phase.ts';
 import { disturbingFaults, type RecordedFault } from '../record/recorded-faults.ts';
 import { hasChanged } from '../record/used-keys.ts';
@@ -70,7 +71,7 @@ export function healthOf(
   const isRead = history.names.map((name) => reads.includes(name));
   const isWrite = (id: number): boolean => !isRead[history.f[id] as number];
   const losses = lossesOf(annotations, faults, nodes);
-  const isolated = needsMajority ? isolatedWrites(history, annotations, faults, nodes, isWrite) : undefined;
+  const isolated = needsMajority ? isolatedWrites(history, annotations, faults, nodes, reads) : undefined;
   const silence = silenceOf(history, annotations, losses, nodes, isWrite);
   const throughput = throughputOf(history, annotations, losses, options);
   const growth = growthOf(history, annotations, nodes);
@@ -83,26 +84,34 @@ export function healthOf(
   };
 }
 
-function isolatedWrites(
+export function isolatedWrites(
   history: History,
   annotations: readonly Annotation[],
   faults: readonly RecordedFault[],
   nodes: readonly string[],
-  isWrite: (id: number) => boolean,
+  reads: readonly string[],
 ): Health['isolated'] {
-  const isolations = history.nodes.map((node) => isolationsOf(node, nodes, faults));
+  const isRead = history.names.map((name) => reads.includes(name));
+  const isWrite = (id: number): boolean => !isRead[history.f[id] as number];
+  const isolations = history.nodes.map((node) =>
+    isolationsOf(node, nodes, faults).toSorted(([a], [b]) => a - b),
+  );
   // Find out when each node's clients started using other nodes. From then on, a client's results say nothing about the
   // node that it was assigned to.
   const usedOthersSince = annotationsNamed(annotations, 'phase').at(-1)?.details?.usedOthersSince;
   if (usedOthersSince === undefined || isolations.every(({ length }) => length === 0)) return undefined;
   const until = history.nodes.map((node) => usedOthersSince[node] ?? Infinity);
   const writes = isolations.map(() => 0);
+  /** For each node, the number of its isolations that have begun, and the latest time at which one of them ends. */
+  const begun = isolations.map(() => ({ count: 0, until: -Infinity }));
   for (let id = 0; id < history.length; id++) {
     const node = history.node[id] as number;
     const [from, to] = [history.callTime[id] as number, history.returnTime[id] as number];
     if (history.outcome[id] !== OK || node < 0 || to >= (until[node] as number) || !isWrite(id)) continue;
-    const isIsolated = isolations[node]?.some(([since, heal]) => since < from && to < heal);
-    if (isIsolated && hasChanged(history.operation(id))) writes[node]!++;
+    const [own, state] = [isolations[node] ?? [], begun[node] as (typeof begun)[number]];
+    for (let next = own[state.count]; next && next[0] < from; next = own[++state.count])
+      state.until = Math.max(state.until, next[1]);
+    if (to < state.until && hasChanged(history.operation(id))) writes[node]!++;
   }
   const most = writes.indexOf(Math.max(...writes));
   return { node: history.nodes[most] as string, writes: writes[most] as number };
@@ -186,14 +195,16 @@ function silenceOf(
     if (outcome[id] === OK && time > main.from && time < end && isWrite(id)) room[count++] = time;
   }
   const answers = room.subarray(0, count).sort();
+  /** The losses during the outage that is being examined. A long run has too many to search them all every time. */
+  let current = losses;
   const isAffected = (node: string | undefined, time: number): boolean =>
-    losses.some((loss) => loss.from <= time && time < loss.to && loss.nodes.includes(node as string));
-  const times = [...new Set(losses.flatMap(({ from, to }) => [from, to]))].toSorted((a, b) => a - b);
+    current.some((loss) => loss.from <= time && time < loss.to && loss.nodes.includes(node as string));
   /**
    * Returns for how long, between `from` and `to`, a majority of the nodes was free of faults. All times are in
    * nanoseconds.
    */
   const healthyBetween = (from: number, to: number): number => {
+    const times = [...new Set(current.flatMap((loss) => [loss.from, loss.to]))].toSorted((a, b) => a - b);
     const limits = [from, ...times.filter((time) => time > from && time < to), to];
     return limits.slice(1).reduce((sum, until, i) => {
       const since = limits[i] as number;
@@ -205,6 +216,7 @@ function silenceOf(
   for (let i = 0; i <= answers.length; i++) {
     const [from, to] = [answers[i - 1] ?? main.from, answers[i] ?? end];
     if (to - from <= longest.healthy) continue;
+    current = losses.filter((loss) => loss.from <= to && from <= loss.to);
     let [first, last] = [to, from];
     for (let id = countBelow(callTime, from); (callTime[id] as number) < to; id++) {
       const called = callTime[id] as number;
@@ -225,18 +237,21 @@ const MIN_OPERATIONS = 20;
 const MIN_PERIOD_NS = 1e9;
 
 function throughputOf(
-  { outcome, returnTime }: History,
+  { outcome, returnTime, weights }: Sample,
   annotations: readonly Annotation[],
   losses: readonly Loss[],
   { electionSeconds, loadSeconds = Infinity, perSecond = Infinity }: HealthOptions,
 ): Health['throughput'] {
   const main = mainPhase(annotations);
   if (main === undefined || losses.length === 0) return undefined;
-  const first = Math.min(...losses.map(({ from }) => from));
-  const last = Math.max(...losses.map(({ to }) => to)) + electionSeconds * 1e9;
+  const first = losses.reduce((least, { from }) => Math.min(least, from), Infinity);
+  const last = losses.reduce((most, { to }) => Math.max(most, to), -Infinity) + electionSeconds * 1e9;
   const end = Math.min(main.to, main.from + loadSeconds * 1e9, annotations.at(-1)?.time ?? 0);
   const countBetween = (from: number, to: number): number =>
-    returnTime.reduce((sum, time, id) => sum + Number(outcome[id] === OK && time >= from && time < to), 0);
+    returnTime.reduce(
+      (sum, time, id) => sum + (outcome[id] === OK && time >= from && time < to ? (weights?.[id] ?? 1) : 0),
+      0,
+    );
   // Labrys adds reads of its own while the cluster elects its first leader, so the start can exceed the requested rate.
   const before = Math.min(perSecond / 1e9, countBetween(main.from, first) / (first - main.from));
   const shorter = Math.min(first - main.from, end - last);
@@ -249,7 +264,7 @@ const MIN_GROWTH_BYTES = 250e6;
 const MIN_MEASUREMENTS = 4;
 
 function growthOf(
-  { callTime }: History,
+  history: Sample,
   annotations: readonly Annotation[],
   nodes: readonly string[],
 ): Health['growth'] {
@@ -275,6 +290,7 @@ function growthOf(
   });
   const most = grown.toSorted((a, b) => b.bytes - a.bytes)[0];
   if (most === undefined || !(most.bytes >= MIN_GROWTH_BYTES)) return undefined;
-  const operations = countBelow(callTime, to) - countBelow(callTime, from);
+  const calledBefore = (time: number): number => operationsIn(history, countBelow(history.callTime, time));
+  const operations = calledBefore(to) - calledBefore(from);
   return { ...most, seconds: (to - from) / 1e9, operations };
 }

@@ -7,18 +7,21 @@ import { modelsOf } from '../record/plan-models.ts';
 import { validateOptions } from '../support/validate-options.ts';
 import type { Result } from '../record/result.ts';
 import type { AnyWorkload } from '../workload.ts';
-import type { Checked } from './checked.ts';
+import { withoutResult, type Checked } from './checked.ts';
 import { countMessages } from './count-messages.ts';
 import { withForms } from './forms.ts';
 import { checkProperties } from './properties.ts';
 import type { HistorySource } from './read-history.ts';
 import { hasOwnWorkload, resultOf, type ResultInput } from './result-of.ts';
 import { withHistoryOfKey, withLeadUp } from './lead-up.ts';
-import { emptyStatistics, statistics, type CutShort } from './statistics.ts';
+import { emptyStatistics, statistics, type CutShort, type ExactStatistics } from './statistics.ts';
 import { inThread } from './threads.ts';
 import type { NamedSubject } from './tasks.ts';
 import type { ReadHistory } from '../record/annotations.ts';
-import { masked } from '../support/secrets.ts';
+import { leaves } from '../record/leaves.ts';
+import { readOperations, type LongHistory, type RunHistory } from '../record/long/long-history.ts';
+import { readPart } from '../record/long/parts.ts';
+import { checkInParts, keysNear } from './in-parts.ts';
 
 /** The test that produced a history. */
 export interface JudgedTest {
@@ -36,6 +39,8 @@ export interface JudgeOptions {
   readonly folder?: string;
   /** The reason that the run did not complete, in case this could not be recorded in its history. */
   readonly cutShort?: CutShort;
+  /** The memory limit of the checkers, in bytes. By default, it is the plan's limit, which grows with the history. */
+  readonly memoryBytes?: number | undefined;
   /** Aborting this signal stops the checkers. Any checker that has not finished returns `unknown`. */
   readonly signal?: AbortSignal;
   /**
@@ -68,6 +73,29 @@ const WATCH_MS = 2000;
  */
 const loadingBytes = (operations: number): number => 2 ** 29 * (1 + Math.floor(operations / 2 ** 23));
 
+/** The plan's limits apply to each this many operations. */
+const OPERATIONS_PER_LIMIT = 1e6;
+
+/**
+ * Returns the limits for checking a history. The time is a total, and the memory is what the checkers may use at once.
+ * The memory grows only as far as the machine has room, and not at all if the history is checked in parts.
+ */
+export function limitsFor(
+  { check }: Plan,
+  { history, long }: RunHistory,
+  memoryBytes?: number,
+): Plan['check'] {
+  if (long)
+    return { seconds: check.seconds * long.parts.length, memoryBytes: memoryBytes ?? check.memoryBytes };
+  const times = Math.max(1, history.length / OPERATIONS_PER_LIMIT);
+  const room = times === 1 ? 0 : 0.8 * process.availableMemory() - loadingBytes(history.length);
+  return {
+    seconds: check.seconds * times,
+    memoryBytes:
+      memoryBytes ?? Math.max(check.memoryBytes, Math.floor(Math.min(check.memoryBytes * times, room))),
+  };
+}
+
 /**
  * Decides the verdict for a history. Every run is judged here, whether it was recorded in a directory or in memory, and
  * `labrys check` uses this function too.
@@ -75,17 +103,14 @@ const loadingBytes = (operations: number): number => 2 ** 29 * (1 + Math.floor(o
  * Any violation makes the verdict `violation`. A pass requires that all checks succeed and all evidence is present. If
  * a checker crashes or exceeds the plan's limits, its result is `unknown`, and the other checkers continue.
  */
-export async function judge(
-  test: JudgedTest,
-  read: ReadHistory,
-  options: JudgeOptions = {},
-): Promise<Result> {
+export async function judge(test: JudgedTest, read: RunHistory, options: JudgeOptions = {}): Promise<Result> {
+  if (read.long) return await judgeInParts(test, read, read.long, options);
   const { plan, workload } = test;
   const { folder, cutShort, signal, needsMap = true, onResult } = options;
   const began = performance.now();
   const subject = subjectOf(test);
-  const deadline = Date.now() + plan.check.seconds * 1000;
-  const { memoryBytes } = plan.check;
+  const { seconds, memoryBytes } = limitsFor(plan, read, options.memoryBytes);
+  const deadline = Date.now() + seconds * 1000;
   const limits = {
     until: deadline + GRACE_MS,
     memoryBytes: memoryBytes + loadingBytes(read.history.length),
@@ -102,9 +127,7 @@ export async function judge(
     checkers,
     async ({ name }, checker): Promise<Checked> => {
       const reply = await inThread({ ...task, checker, defersMap: needsMap !== false }, limits);
-      if ('answer' in reply) return reply.answer;
-      const reason = masked(reply.failed);
-      return { verdict: { checker: name, valid: 'unknown', reason, anomalies: [], facts: {} } };
+      return 'answer' in reply ? reply.answer : withoutResult(name, reply.failed);
     },
     { concurrency },
   );
@@ -134,6 +157,68 @@ export async function judge(
   const mapped = await inThread({ kind: 'map', history, known: result.checks, ms, memoryBytes }, limits);
   if ('failed' in mapped) return result;
   const withMap = { ...result, map: mapped.answer };
+  onResult?.(withMap);
+  return withMap;
+}
+
+/** Does the work of {@link judge} for a history that is checked in parts. The plan's limits apply to each part. */
+async function judgeInParts(
+  test: JudgedTest,
+  read: RunHistory,
+  long: LongHistory,
+  { folder, cutShort, signal, needsMap = true, onResult, onVerdict, ...options }: JudgeOptions,
+): Promise<Result> {
+  const began = performance.now();
+  const [{ plan, workload }, { annotations }, subject] = [test, read, subjectOf(test)];
+  const [{ nodes, clients, requires }, { memoryBytes }] = [plan, limitsFor(plan, read, options.memoryBytes)];
+  const names =
+    long.parts.length === 0 ? [] : workload.checkers(subject.options, subject.models).map(({ name }) => name);
+  // The checkers of the included workloads keep to their deadlines, so the thread needs none.
+  const limits = { until: Infinity, memoryBytes: memoryBytes + loadingBytes(0), signal };
+  const task = { ...subject, path: long.path, annotations, plan: { nodes, clients, requires }, memoryBytes };
+  const { checks, exact, violated } = await checkInParts(long, names, (part, seen) => {
+    const ms = 1000 * plan.check.seconds * Math.max(1, part.length / OPERATIONS_PER_LIMIT);
+    return inThread({ kind: 'part', ...task, part, seen, ms }, limits);
+  });
+  const { statistics: found, statisticsProblems } = statisticsOfRun(test, subject, read, folder, exact);
+  const metrics = { ...found.metrics, parts: { count: long.parts.length, overlap: long.overlap } };
+  const accused = leaves(checks.map(({ verdict }) => verdict)).flatMap(({ anomalies }) => anomalies);
+  const ids = [...new Set(accused.flatMap(({ operations }) => operations))].toSorted((a, b) => a - b);
+  const checkMs = Math.round(performance.now() - began);
+  const result = resultOf({
+    folder,
+    plan,
+    checks,
+    statistics: { ...found, metrics },
+    statisticsProblems,
+    properties: checkProperties(read.history, annotations, plan),
+    cutShort,
+    checkMs,
+    events: {
+      history: readOperations(
+        long,
+        ids.map((id) => [id, id + 1]),
+      ),
+      annotations,
+    },
+  });
+  onResult?.(result);
+  onVerdict?.(result);
+
+  if (!needsMap || !violated || inferredMap(result.checks) === undefined) return result;
+  const shown = result.counterexample?.operations.map(({ id }) => id) ?? [];
+  const history = dataOf(keysNear(readPart(long.path, violated), shown));
+  const ms = Math.min(1000 * plan.check.seconds, mapMsAfter(checkMs / long.parts.length));
+  const mapped = await inThread({ kind: 'map', history, known: result.checks, ms, memoryBytes }, limits);
+  if ('failed' in mapped) return result;
+  // A model that these keys violate is violated by the history, but one that they satisfy may be violated elsewhere.
+  const refuted = new Map(
+    mapped.answer.flatMap((line) => (line.proof === 'refuted' ? [[line.promise, line]] : [])),
+  );
+  const withMap = {
+    ...result,
+    map: result.map?.map((line) => (line.proof === 'unknown' ? (refuted.get(line.promise) ?? line) : line)),
+  };
   onResult?.(withMap);
   return withMap;
 }
@@ -180,9 +265,10 @@ function statisticsOfRun(
   { options, models }: NamedSubject,
   { history, annotations, torn }: ReadHistory,
   folder: string | undefined,
+  exact?: ExactStatistics,
 ): Pick<ResultInput, 'statistics' | 'statisticsProblems'> {
   try {
-    const found = statistics(history, annotations, workload, options, plan, models);
+    const found = statistics(history, annotations, workload, options, plan, models, exact);
     const messages = folder === undefined ? undefined : countMessages(folder);
     return {
       statistics: { ...found, metrics: { ...found.metrics, messages }, torn },

@@ -20,11 +20,16 @@ export function readHistory(source: HistorySource): ReadHistory {
     requireRegularFile(path);
     return withKnownAnnotations(existsSync(path) ? readJsonl(piecesOf(path), path) : readJsonl(''));
   } catch (cause) {
-    if (cause instanceof HistoryTooLong) throw new UsageError(cause.message, { cause });
-    if (!(cause instanceof MalformedHistory)) throw cause;
-    throw new UsageError(cause.message, {
-      cause,
-      hint: 'results/README.md describes the format of a history.',
-    });
+    throw withUsageErrors(cause);
   }
+}
+
+/** Converts an error into a {@link UsageError} if the history is at fault, and returns any other error unchanged. */
+export function withUsageErrors(cause: unknown): unknown {
+  if (cause instanceof HistoryTooLong) return new UsageError(cause.message, { cause });
+  if (!(cause instanceof MalformedHistory)) return cause;
+  return new UsageError(cause.message, {
+    cause,
+    hint: 'results/README.md describes the format of a history.',
+  });
 }

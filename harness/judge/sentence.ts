@@ -56,7 +56,7 @@ export function summarize(input: SummaryInput): Summary {
     case 'pass':
       if (input.swarm) return stating(`${swarmSentences(input.swarm)}${crashSentences(input)}`);
       return stating(
-        `${passSentence(input)}${sessionSentence(input)}${untestedSentence(input)}${rateSentence(input)}${skippedSentence(input)}${progressSentences(input.statistics.metrics)}${crashSentences(input)}${missingSentence(input)}`,
+        `${passSentence(input)}${partsSentence(input)}${sessionSentence(input)}${untestedSentence(input)}${rateSentence(input)}${skippedSentence(input)}${progressSentences(input.statistics.metrics)}${crashSentences(input)}${missingSentence(input)}`,
         NO_PROOF,
       );
   }
@@ -192,6 +192,16 @@ function namesOf({ checker, parts = [] }: Verdict): readonly string[] {
   const listed = counts.find((n) => names.slice(0, n).join(', ') === checker);
   return listed === undefined ? [checker] : names.slice(0, listed);
 }
+
+/** Says what the check could not see, if the history was divided into parts that are not independent. */
+const partsSentence = ({
+  statistics: {
+    metrics: { parts },
+  },
+}: SummaryInput): string =>
+  parts?.overlap && parts.count > 1
+    ? ` The history was checked in ${count(parts.count)} parts, which can hide a violation between keys that were first used more than ${count(parts.overlap)} operations apart.`
+    : '';
 
 /** Describes how much the sessions moved between nodes, which shows how meaningful a pass is. */
 function sessionSentence({ statistics: { metrics } }: SummaryInput): string {

@@ -1,12 +1,14 @@
 import type { History, Operations, Verdict } from 'knossos-js';
 import { errorLine } from '../support/inspect-error.ts';
+import { lowerBound } from '../support/lower-bound.ts';
 import type { ModelName } from 'knossos-js';
 import { FAIL, OK, explained, explanationOf, phrase, type Explained } from 'knossos-js/results';
 import type { Plan } from '../record/plan.ts';
+import { operationsIn, type Sample } from '../record/long/sample.ts';
 import { mainPhase } from '../record/main-phase.ts';
 import { nthSmallest } from '../record/nth-smallest.ts';
 import type { Metrics, Result } from '../record/result.ts';
-import type { RunSize, Workload } from '../workload.ts';
+import type { RequiredEvent, RunSize, Workload } from '../workload.ts';
 import { unavailableIn, type UnavailableOperations } from './availability.ts';
 import { sessionMetrics } from './session-metrics.ts';
 import { countWithoutEvaluations } from './evaluations.ts';
@@ -120,8 +122,17 @@ export interface CutShort {
   readonly output?: { readonly node: string; readonly lastLines: readonly string[] };
 }
 
+/** The statistics of a long history that a sample of it cannot show. */
+export interface ExactStatistics extends Pick<HistoryStatistics, 'concurrency' | 'endState'> {
+  readonly keys: Coverage['keys'];
+  readonly isolated: Health['isolated'];
+  /** The required events that have occurred. */
+  readonly seen: readonly string[];
+}
+
+/** Computes the statistics of a run. If `history` is a sample, `exact` must be given. */
 export function statistics<Options>(
-  history: History,
+  history: Sample,
   annotations: readonly Annotation[],
   workload: Pick<
     Workload<Operations, Options>,
@@ -136,15 +147,19 @@ export function statistics<Options>(
     deadlineMs = Infinity,
   }: Pick<Plan, 'nodes' | 'clients' | 'requires'> & Partial<Plan>,
   models: readonly ModelName[] = [],
+  exact?: ExactStatistics,
 ): HistoryStatistics {
   const found = statisticsOfFile(history, annotations, phases?.[0]?.seconds);
-  const size = { nodes: nodes.length, clients, kills: requires.mayForget ? [] : killsOf(found.faults) };
   const leftOut = annotationsNamed(annotations, 'left out').map(({ what }) => what);
   const untested = leftOut.filter((f) => !workload.optional?.includes(f));
-  // A workload can have an option that is named after an operation, and sets how often it is invoked. If the client
-  // does not implement the operation, set that option to 0, so that the workload does not require the operation's
-  // effects to be seen.
-  const invoked = { ...options, ...Object.fromEntries(leftOut.map((f) => [f, 0])) };
+  const events = requiredEvents(
+    workload,
+    options,
+    models,
+    { nodes, clients, requires },
+    annotations,
+    found.faults,
+  );
   const health = healthOf(history, annotations, found.faults, {
     nodes,
     reads: workload.reads,
@@ -162,7 +177,8 @@ export function statistics<Options>(
       callbacks: workload.callbacks,
       keepsExplained: requires.hasProperties,
     }),
-    health,
+    health: exact && health.isolated ? { ...health, isolated: exact.isolated } : health,
+    ...(exact && { keys: exact.keys.invoked, coverage: { ...found.coverage, keys: exact.keys } }),
     metrics: { ...found.metrics, ...stallMetrics(annotations, health) },
     ...(requires.availability !== undefined && {
       unavailable: {
@@ -173,15 +189,34 @@ export function statistics<Options>(
     endState:
       requires.hasProperties || workload.callbacks
         ? undefined
-        : endStateOf(history, workload.reads, phaseAnnotation(annotations, 'final')?.time ?? Infinity),
-    concurrency: concurrencyOf(history),
+        : exact
+          ? exact.endState
+          : endStateOf(history, workload.reads, phaseAnnotation(annotations, 'final')?.time ?? Infinity),
+    concurrency: exact?.concurrency ?? concurrencyOf(history),
     storesNothing: workload.storesNothing,
-    sometimes: Object.entries(workload.sometimes?.(invoked, size, models) ?? {}).map(([what, seen]) => ({
-      ...evaluate(what, () => seen(history)),
+    sometimes: Object.entries(events).map(([what, seen]) => ({
+      ...evaluate(what, () => exact?.seen.includes(what) ?? seen(history)),
       hint: seen.hint,
       ...(seen.isBadNews && { isBadNews: true }),
     })),
   };
+}
+
+/** Returns the events that must occur in a run. See {@link Workload.sometimes}. */
+export function requiredEvents<Options>(
+  workload: Pick<Workload<Operations, Options>, 'sometimes'>,
+  options: Options,
+  models: readonly ModelName[],
+  { nodes, clients, requires }: Pick<Plan, 'nodes' | 'clients' | 'requires'>,
+  annotations: readonly Annotation[],
+  faults: readonly RecordedFault[],
+): Readonly<Record<string, RequiredEvent<Operations>>> {
+  const size = { nodes: nodes.length, clients, kills: requires.mayForget ? [] : killsOf(faults) };
+  // A workload can have an option that is named after an operation, and sets how often it is invoked. If the client
+  // does not implement the operation, set that option to 0, so that the workload does not require the operation's
+  // effects to be seen.
+  const leftOut = annotationsNamed(annotations, 'left out').map(({ what }) => [what, 0] as const);
+  return workload.sometimes?.({ ...options, ...Object.fromEntries(leftOut) }, size, models) ?? {};
 }
 
 /**
@@ -203,13 +238,13 @@ function killsOf(faults: readonly RecordedFault[]): NonNullable<RunSize['kills']
  * have gaps.
  */
 export function statisticsOfFile(
-  history: History,
+  history: Sample,
   annotations: readonly Annotation[],
   loadSeconds = Infinity,
 ): Omit<HistoryStatistics, 'concurrency' | 'health'> {
   const faults = recordedFaults(annotations);
   const cutShort = recordedCutShort(annotations);
-  const sessions = sessionMetrics(history);
+  const sessions = history.weights ? undefined : sessionMetrics(history);
   return {
     metrics: { ...metricsOf(history, annotations, faults), ...(sessions && { sessions }) },
     keys: history.keys.length,
@@ -324,11 +359,11 @@ function evaluate(what: string, seen: () => boolean): Sometimes {
 }
 
 function metricsOf(
-  history: History,
+  history: Sample,
   annotations: readonly Annotation[],
   faults: readonly RecordedFault[],
 ): Omit<Metrics, 'checkMs'> {
-  const { length, outcome, callTime, returnTime } = history;
+  const { length, outcome, callTime, returnTime, weights } = history;
   const latencies = new Float64Array(length);
   let [ok, failed, last] = [0, 0, 0];
   for (let id = 0; id < length; id++) {
@@ -342,24 +377,33 @@ function metricsOf(
   }
   const phase = mainPhase(annotations) ?? { from: length > 0 ? (callTime[0] as number) : 0, to: last };
   const main = { from: phase.from, to: Math.min(phase.to, last) };
+  // An operation that did not succeed stands only for itself.
+  const operations = operationsIn(history);
   let inMain = 0;
   for (let id = 0; id < length; id++) {
     const time = callTime[id] as number;
-    if (time >= main.from && time <= main.to) inMain++;
+    if (time >= main.from && time <= main.to) inMain += weights?.[id] ?? 1;
   }
   const took = latencies.subarray(0, ok);
-  const quantile = (q: number): number =>
-    ok === 0 ? 0 : nthSmallest(took, Math.min(ok - 1, Math.floor(q * ok)));
+  const quantile = (q: number): number => {
+    if (weights)
+      return weightedQuantile(
+        took,
+        weights.filter((_, id) => outcome[id] === OK),
+        q,
+      );
+    return ok === 0 ? 0 : nthSmallest(took, Math.min(ok - 1, Math.floor(q * ok)));
+  };
   const injected = injectedFaults(faults);
   return {
-    operations: length,
-    ok,
+    operations,
+    ok: ok + operations - length,
     failed,
     unknown: length - ok - failed,
     overlappedFaults: overlapping(
       history,
       injected.map(({ from, to = Infinity }) => [from, to]),
-    ).reduce((sum, overlaps) => sum + overlaps, 0),
+    ).reduce((sum, overlaps, id) => sum + overlaps * (weights?.[id] ?? 1), 0),
     faults: injected.length,
     faultsConfirmed: injected.filter(({ evidence }) => evidence.outcome === 'confirmed').length,
     ...(injected.length < faults.length && { faultsSkipped: faults.length - injected.length }),
@@ -367,6 +411,15 @@ function metricsOf(
     operationsPerSecond: main.to > main.from ? Math.round((inMain / (main.to - main.from)) * 1e9) : 0,
     latencyMs: { p50: quantile(0.5), p99: quantile(0.99), max: quantile(1) },
   };
+}
+
+/** Returns the smallest value such that it and the values below it have more than the share `q` of the weight. */
+function weightedQuantile(values: Float64Array, weights: Uint32Array, q: number): number {
+  const total = weights.reduce((sum, weight) => sum + weight, 0);
+  const sorted = values.toSorted();
+  const weightUpTo = (limit: number): number =>
+    weights.reduce((sum, weight, i) => ((values[i] as number) <= limit ? sum + weight : sum), 0);
+  return sorted[lowerBound(0, sorted.length - 1, (i) => weightUpTo(sorted[i] as number) <= q * total)] ?? 0;
 }
 
 /**

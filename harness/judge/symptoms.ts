@@ -4,6 +4,7 @@ import { AFTERMATH_NS } from 'knossos-js/authoring';
 import { covers, CRASH, NO_VERDICT } from '../known-problem.ts';
 import { annotationsNamed, phaseAnnotation, type Annotation } from '../record/annotations.ts';
 import { leaves } from '../record/leaves.ts';
+import { rowIn } from '../record/long/long-history.ts';
 import type { Plan, PlannedProblem } from '../record/plan.ts';
 import { disturbingFaults, recordedFaults } from '../record/recorded-faults.ts';
 import type { Symptom } from '../record/result.ts';
@@ -42,7 +43,8 @@ interface Outcome {
 
 /** The recorded events of a run. */
 export interface Events {
-  readonly history: Pick<History, 'callTime' | 'returnTime'>;
+  /** The history, or at least those of its operations that belong to an anomaly. */
+  readonly history: Pick<History, 'callTime' | 'returnTime' | 'origin'>;
   readonly annotations: readonly Annotation[];
 }
 
@@ -142,7 +144,8 @@ const ofFinding = ({ what, shortfall, cases }: Finding): Occurrence[] =>
 /** Returns the periods of an anomaly's operations. An operation that never ended counts only at its invocation. */
 function periodsOf({ operations }: Anomaly, { history }: Events): readonly Period[] {
   return operations.flatMap((id) => {
-    const [from, to] = [history.callTime[id], history.returnTime[id] ?? Infinity];
+    const row = rowIn(history, id);
+    const [from, to] = [history.callTime[row], history.returnTime[row] ?? Infinity];
     return from === undefined ? [] : { from, to: to === Infinity ? from : to };
   });
 }

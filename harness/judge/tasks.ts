@@ -5,6 +5,7 @@ import { processorTime } from 'knossos-js/results';
 import { workloadIn } from '../support/bound-workload.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { check, firstViolation, type CheckBudget, type Subject } from './check.ts';
+import { checkPart, type CheckedPart, type PartToCheck } from './check-part.ts';
 import type { Checked } from './checked.ts';
 import { readHistory, type HistorySource } from './read-history.ts';
 import type { Annotation } from '../record/annotations.ts';
@@ -28,11 +29,13 @@ export type Task =
         history: TableData;
         annotations: readonly Annotation[];
       })
+  | (NamedSubject & PartToCheck & { kind: 'part' })
   | (NamedSubject & { kind: 'watch'; source: HistorySource; ms: number; memoryBytes: number })
   | { kind: 'map'; history: TableData; known: readonly Verdict[]; ms: number; memoryBytes: number };
 
 export interface Answers {
   check: Checked;
+  part: CheckedPart;
   watch: string | undefined;
   map: readonly MapLine[];
 }
@@ -45,6 +48,8 @@ export async function perform(task: Task): Promise<Answers[Task['kind']]> {
       const read = { history: historyWith(task.history), annotations: task.annotations };
       return check(await subjectOf(task), task.checker, read, task);
     }
+    case 'part':
+      return checkPart(await subjectOf(task), task);
     case 'watch': {
       const [subject, soFar] = [await subjectOf(task), readHistory(task.source)];
       return firstViolation(subject, soFar, {

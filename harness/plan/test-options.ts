@@ -317,7 +317,7 @@ export const OPTIONS = {
     'checking',
     '--check-budget <duration>',
     duration,
-    'the time limit for checking the history (default: 60s)',
+    'the time limit for checking the history, or each million operations of it (default: 60s)',
   ),
   keepData: row(
     'checking',

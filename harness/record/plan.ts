@@ -314,7 +314,7 @@ export const Plan = record({
   deadlineMs: positive,
   /** Whether to stop the run as soon as a check finds a violation. */
   stopOnViolation: v.optional(flag),
-  /** The time and memory limits for checking the history. */
+  /** The time and memory limits for checking the history, or each part or million operations of a long one. */
   check: record({ seconds: positive, memoryBytes: positive }),
   /** The command that reproduces the run. */
   reproduce: command,

@@ -255,6 +255,12 @@ export const Metrics = record({
   checkMs: fromZero,
   /** The number of messages between nodes, including replies. This field is absent if messages were not recorded. */
   messages: v.optional(fromZero),
+  /**
+   * How a long history was divided for the check. If `overlap` is not 0, a violation was certain to be found only if its
+   * keys were first used within that many operations of each other. This field is absent if the history was checked as
+   * a whole. If it is present, `overlappedFaults` and the two quantiles of `latencyMs` are estimated from a sample.
+   */
+  parts: v.optional(record({ count: fromZero, overlap: fromZero })),
   /** The number of progress checks that had a result. This field is absent if there were none. */
   progressChecks: v.optional(fromZero),
   /** The longest period in which the system did not serve, unless it was short. */

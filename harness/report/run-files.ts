@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { readJsonl, type History } from 'knossos-js';
+import { readJsonl } from 'knossos-js';
 import { parseJson } from 'knossos-js/results';
 import { piecesOf } from 'knossos-js/cli';
 import { otherServicesIn } from '../record/log-times.ts';
@@ -13,13 +13,17 @@ import { readTrace } from './nodes/read-messages.ts';
 import type { StateInterval } from './nodes/states.ts';
 import { readNodeLogs, type LogEntry } from './nodes/logs.ts';
 import { command } from '../support/hints.ts';
-import { withKnownAnnotations, type Annotation, type ReadHistory } from '../record/annotations.ts';
+import { withKnownAnnotations, type Annotation } from '../record/annotations.ts';
+import { scanHistory, type LongHistory, type RunHistory } from '../record/long/long-history.ts';
+import type { Sample } from '../record/long/sample.ts';
 
 /** The contents of a run's directory that the report needs. Everything except `plan` and `result` may be missing. */
 export interface RunFiles {
   readonly plan: Plan;
   readonly result: Result;
-  readonly history?: History;
+  /** The history. If `long` is set, it is only a sample, and other operations must be read from the file. */
+  readonly history?: Sample;
+  readonly long?: LongHistory | undefined;
   readonly annotations: readonly Annotation[];
   /** The lines of the nodes' logs. */
   readonly logs?: readonly LogEntry[];
@@ -53,21 +57,23 @@ export interface RunFiles {
 
 /**
  * Reads a run's directory. The promise rejects only if `plan.json` or `result.json` is missing or invalid. A caller
- * that already has the history can pass it in to avoid reading it again.
+ * that already has the history can pass it in to avoid reading it again, and one that cannot use a sample of a long
+ * history passes `whole`.
  */
-export async function readRun(folder: string, read?: ReadHistory): Promise<RunFiles> {
+export async function readRun(folder: string, read?: RunHistory | 'whole'): Promise<RunFiles> {
   const { plan, result } = await readVerdict(folder);
   const path = join(folder, 'history.jsonl');
   if (!existsSync(path)) return { plan, result, annotations: [], historyProblem: 'This run has no history.' };
   try {
-    const { history, annotations, torn } =
-      read ?? withKnownAnnotations(readJsonl(piecesOf(path), 'history.jsonl'));
+    const { history, annotations, torn, long }: RunHistory =
+      read === 'whole' ? readWhole(path) : (read ?? (await readRecorded(folder, plan, result)));
     const historyProblem = torn && `The history’s last line, ${torn.line}, is incomplete and was ignored.`;
     const logs = await readNodeLogs(folder, plan.nodes);
     return {
       plan,
       result,
       history,
+      ...(long && { long }),
       annotations,
       logs,
       ...(result.counterexample?.story && {
@@ -84,6 +90,20 @@ export async function readRun(folder: string, read?: ReadHistory): Promise<RunFi
       historyProblem: `The history cannot be read: ${(error as Error).message}`,
     };
   }
+}
+
+const readWhole = (path: string): RunHistory =>
+  withKnownAnnotations(readJsonl(piecesOf(path), 'history.jsonl'));
+
+/** Reads the history of a run that has a result. If it was checked in parts, only a sample is held in memory. */
+export async function readRecorded(
+  folder: string,
+  { deadlineMs }: Plan,
+  { metrics }: Result,
+): Promise<RunHistory> {
+  const path = join(folder, 'history.jsonl');
+  if (!existsSync(path)) return withKnownAnnotations(readJsonl(''));
+  return metrics.parts ? await scanHistory(path, { deadlineMs }) : readWhole(path);
 }
 
 /** Reads `plan.json` and `result.json`. Rejects with a {@link UsageError} if either file is missing or invalid. */

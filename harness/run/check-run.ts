@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { UsageError } from '../errors.ts';
-import { judge } from '../judge/judge.ts';
-import { readHistory } from '../judge/read-history.ts';
+import { readForJudge } from '../judge/in-parts.ts';
+import { judge, limitsFor } from '../judge/judge.ts';
 import { readPlan } from '../record/plan-file.ts';
 import { requireOwnFiles } from '../plan/own-files.ts';
 import type { Plan } from '../record/plan.ts';
@@ -66,11 +66,12 @@ export async function checkRun(
   const judged = model ? withModels({ folder, plan: recorded }, loaded, model) : { folder, plan: recorded };
   const seconds = checkBudget === undefined ? recorded.check.seconds : checkBudget / 1000;
   const plan = { ...judged.plan, check: { seconds, memoryBytes: memoryBytes ?? recorded.check.memoryBytes } };
-  using progress = checkProgress(print, seconds);
   const files = new ResultFiles(judged.folder, print);
-  const read = readHistory(judged.folder);
+  const read = await readForJudge({ plan, workload: loaded }, judged.folder, { print });
+  using progress = checkProgress(print, limitsFor(plan, read).seconds);
   const result = await judge({ plan, workload: loaded, workloadFile: workloadFile(name) }, read, {
     folder: judged.folder,
+    memoryBytes,
     onResult: (known) => files.keep(plan, known),
     onVerdict: (known) => {
       progress[Symbol.dispose]();

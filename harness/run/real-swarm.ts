@@ -1,7 +1,6 @@
 /** Runs the tests of a swarm on real nodes, side by side as far as the machine has room. */
 import { rmSync } from 'node:fs';
 import { isMaintenance } from '../fault.ts';
-import { readHistory } from '../judge/read-history.ts';
 import type { Test } from '../plan/command-line.ts';
 import { prepare } from '../plan/prepare.ts';
 import { partOf } from '../plan/swarm/divide.ts';
@@ -13,6 +12,7 @@ import { isViolation, standingOf, unknownSignaturesOf } from '../record/signatur
 import { interrupts, type Interrupts } from '../support/interrupt.ts';
 import { displayPath } from '../support/source-location.ts';
 import { checkRun, workloadOf, type Judged } from './check-run.ts';
+import { readRecorded } from '../report/run-files.ts';
 import { ResultFiles } from './folder-store.ts';
 import { ConcurrentTests, MOST_UNSTARTED } from './concurrent-tests.ts';
 import type { Observer, Run } from './run-test.ts';
@@ -68,7 +68,7 @@ export async function runRealSwarm(
   replacePlan(folder, plan);
   const { result } =
     chosen.verdict === 'pass' ? await checkRun({ folder, workload: workloadOf(plan) }, { print }) : chosen;
-  const read = readHistory(folder);
+  const read = await readRecorded(folder, plan, result);
   const files = new ResultFiles(folder, print);
   files.keep(plan, result, (performance.now() - began) / 1000);
   if (chosen.verdict !== 'pass') await files.report(plan, result, read);

@@ -19,6 +19,7 @@ import type { Cluster } from '../runtime.ts';
 import { firstError } from '../support/inspect-error.ts';
 import type { Interrupts } from '../support/interrupt.ts';
 import { waitingFor } from '../support/waiting.ts';
+import { watchCapacity } from './capacity.ts';
 import { checkLogs, judgesLogs } from './check-logs.ts';
 import type { ClusterTeardown } from './cluster-teardown.ts';
 import { errorMessage } from './error-message.ts';
@@ -147,10 +148,19 @@ async function recordEvents(run: Running, recording: Recording): Promise<Recorde
   // Watch for unhandled errors only if the nodes are real. The simulation passes such errors on to its simulated nodes.
   using unhandled = isSimulated ? undefined : new UnhandledErrors(reportUnhandled);
   const system = unhandled?.watch(prepared.system, prepared.workload.reads ?? []) ?? prepared.system;
-  const endOfLoad = prepared.workload.needsFinalPhase && violation.signal;
+  const { needsFinalPhase } = prepared.workload;
+  const full = new AbortController();
+  const endOfLoad = needsFinalPhase ? AbortSignal.any([full.signal, violation.signal]) : full.signal;
+  using _capacity =
+    store.folder === undefined
+      ? undefined
+      : watchCapacity(prepared, store.folder, (reason) => {
+          observer.print(`Ending the load early, because ${reason}. The history will be checked.`);
+          full.abort(new Error(`its load had to end early, because ${reason}`));
+        });
   const signal = AbortSignal.any([
     interrupts.stop,
-    ...(endOfLoad ? [] : [violation.signal]),
+    ...(needsFinalPhase ? [] : [violation.signal]),
     ...(unhandled ? [unhandled.signal] : []),
   ]);
   // Node keeps a combined signal alive for as long as it has a listener, and this listener holds the whole simulation.
@@ -169,6 +179,7 @@ async function recordEvents(run: Running, recording: Recording): Promise<Recorde
   const left = new AbortController();
   if (watch?.isBesideSimulation) watchUntil(left.signal);
 
+  const plannedMs = prepared.plan.phases.reduce((sum, { seconds = 0 }) => sum + 1000 * seconds, 0);
   const running = environment.run(async (): Promise<Recorded> => {
     using preparing = new DisposableStack();
     preparing.use(waitingFor('the nodes to be created'));
@@ -207,13 +218,15 @@ async function recordEvents(run: Running, recording: Recording): Promise<Recorde
       if (error !== undefined) annotateEnd(recorder, failedWith(error));
       else if (interrupts.stop.aborted) annotateEnd(recorder, INTERRUPTED);
       else if (violation.signal.aborted) annotateEnd(recorder, STOPPED_AT_VIOLATION);
+      else if (full.signal.aborted)
+        annotateEnd(recorder, { why: 'interrupted', message: (full.signal.reason as Error).message });
       return { events, failure: mistake };
     } finally {
       ended.abort();
       // Shut down a simulated cluster now, because its nodes write their logs only when they exit.
       if (isSimulated) await teardown.takeDown();
     }
-  });
+  }, plannedMs);
   const recorded = await running.finally(() => {
     left.abort();
     ended.abort();

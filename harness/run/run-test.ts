@@ -5,14 +5,16 @@ import { resolve } from 'node:path';
 import type { History } from 'knossos-js';
 import type { Progress } from '../drive/request.ts';
 import type { LabrysError } from '../errors.ts';
-import { judge, type JudgeOptions } from '../judge/judge.ts';
-import { readHistory, type HistorySource } from '../judge/read-history.ts';
+import { readForJudge } from '../judge/in-parts.ts';
+import { judge, limitsFor, type JudgeOptions } from '../judge/judge.ts';
+import type { HistorySource } from '../judge/read-history.ts';
 import type { Plan } from '../record/plan.ts';
 import { openEnvironment, type PreparedTest } from '../plan/prepare.ts';
 import type { RuntimeEnvironment } from '../plan/select-runtime.ts';
 import type { TestOptions } from '../plan/test-options.ts';
 import type { Result } from '../record/result.ts';
 import type { Interrupts } from '../support/interrupt.ts';
+import { requireCapacity, roomIn } from './capacity.ts';
 import { checkProgress } from './check-progress.ts';
 import { ClusterTeardown } from './cluster-teardown.ts';
 import { folderStore } from './folder-store.ts';
@@ -80,6 +82,7 @@ export interface Run {
   /** The run's directory, or undefined if the run was recorded in memory. */
   readonly folder: string | undefined;
   readonly result: Result;
+  /** The history, or a sample of it if it was checked in parts. See {@link RunHistory}. */
   readonly history: History;
   readonly annotations: readonly Annotation[];
   /** The directory or buffer from which the history was read. */
@@ -102,9 +105,11 @@ export interface Run {
  * own, in a swarm, in a nightly run, during shrinking, or from a test file.
  *
  * If the cluster does not start, the verdict is `could-not-run`. The function rejects with an {@link EnvironmentError}
- * only if the plan or the result cannot be written.
+ * only if the plan or the result cannot be written, and with a {@link UsageError} if the test is too long for this
+ * machine.
  */
 export async function runTest(test: PreparedTest, options: EngineOptions = {}): Promise<Run> {
+  if (options.results !== undefined) requireCapacity(test, roomIn(resolve(options.results)));
   const { environment = openEnvironment(test) } = options;
   const prepared = { ...test, environment };
   const {
@@ -150,10 +155,10 @@ export async function runTest(test: PreparedTest, options: EngineOptions = {}): 
   const stopped = teardown.killNodes();
   const { plan } = store;
   const source = store.history();
-  const read = readHistory(source);
+  const read = await readForJudge({ ...prepared, plan }, source, { signal: interrupts.abandon, print });
   let result;
   {
-    using progress = checkProgress(print, plan.check.seconds);
+    using progress = checkProgress(print, limitsFor(plan, read).seconds);
     result = await judge({ ...prepared, plan }, read, {
       folder,
       cutShort,

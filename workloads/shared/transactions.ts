@@ -78,6 +78,7 @@ export function transactions(kind: TransactionKind): Workload<TransactionOps, Tr
     },
     variations: { keys: [2, 6, 20], perKey: [8, 30, 60], steps: [2, 4, 8], read: [0.3, 0.5] },
     reads: [],
+    operationsPerKey: ({ perKey }) => perKey,
     allowedValues: {
       keys: wholeNumber(),
       zipf: numberFrom({ to: 100 }),

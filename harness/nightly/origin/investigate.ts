@@ -78,6 +78,8 @@ async function compare(
   const before = isKept
     ? await readRun(join(results, passed.run))
     : await runAt(hashOf(passed), now, request, scratch);
+  // Samples of long histories cannot be compared.
+  if (now.long || before?.long) return undefined;
   if (before?.history === undefined || before.result.verdict === 'could-not-run') return undefined;
   const outcome = { pass: 'passes', undecided: 'is undecided', violation: 'also shows a violation' }[
     before.result.verdict

@@ -1,9 +1,11 @@
 import { constants, deflateRawSync } from 'node:zlib';
-import type { Anomaly, History } from 'knossos-js';
+import type { Anomaly, History, Operation } from 'knossos-js';
 import { isCallback } from '../../record/callback-process.ts';
 import { decode } from 'knossos-js/authoring';
 import { escapeControls } from 'knossos-js/results';
 import { leaves } from '../../record/leaves.ts';
+import { readOperations, rowIn } from '../../record/long/long-history.ts';
+import type { Sample } from '../../record/long/sample.ts';
 import { mainPhase } from '../../record/main-phase.ts';
 import { accusedKeys } from '../counterexample/accused-keys.ts';
 import { blamedIn } from '../counterexample/proof.ts';
@@ -33,6 +35,8 @@ import { lowerBound } from '../../support/lower-bound.ts';
 
 /** The maximum number of operations in a page. Browsers take too long to open larger pages. */
 const MOST_OPERATIONS = 1_200_000;
+/** The same for a history that was checked in parts, whose operations must be read from its file again. */
+const MOST_OF_LONG = 200_000;
 const LEAST_OPERATIONS = 1000;
 const LEAST_SHARE = 0.001;
 const MOST_ANOMALIES = 50;
@@ -44,7 +48,7 @@ const LONGEST = 160;
 /** The files of a run, which may not have a verdict yet. */
 export type EmbeddableRun = Omit<RunFiles, 'result'> & Partial<Pick<RunFiles, 'result'>>;
 
-type RunWithHistory = EmbeddableRun & { readonly history: History };
+type RunWithHistory = EmbeddableRun & { readonly history: Sample };
 
 /**
  * Packs the history into compressed `<template>` elements, which the explorer's script unpacks. Returns the elements
@@ -57,30 +61,48 @@ export function embed(
   seconds: number,
   mostBytes: number,
 ): { readonly templates: Html; readonly operations: number } {
-  const { length, callTime, returnTime, outcome } = run.history;
+  const { callTime, returnTime, outcome, origin, weights } = run.history;
+  const { long } = run;
+  const { length } = long ?? run.history;
   const accused = anomaliesOf(run).flatMap(({ operations }) => operations);
   const faultTimes = faults.flatMap(({ from, to = from }) => [from, to]);
   const reportTimes = reportsOf(run.annotations).map(({ at }) => at);
-  const times = [...faultTimes, ...reportTimes, ...accused.map((id) => (callTime[id] as number) / 1e9)];
-  const { context, ofNodes } = contextWithin(run, times, mostBytes / 2);
+  const idAt = (time: number): number => {
+    const first = lowerBound(0, callTime.length - 1, (row) => (callTime[row] as number) < time * 1e9);
+    return origin && long ? (origin[first] as number) : first;
+  };
+  const violations = [...accused, ...reportTimes.slice(0, MOST_ANOMALIES).map(idAt)];
+  const others = [0, length - 1, ...faultTimes.map(idAt)];
+  const limit = Math.min(length, long ? MOST_OF_LONG : MOST_OPERATIONS);
+  const history = long ? readOperations(long, windowsOf(length, violations, others, limit)) : run.history;
+  const timeOf = (id: number): number => (history.callTime[rowIn(history, id)] as number) / 1e9;
+  const { context, ofNodes } = contextWithin(
+    run,
+    [...faultTimes, ...reportTimes, ...accused.map(timeOf)],
+    mostBytes / 2,
+  );
   const room = mostBytes - bytesOf(ofNodes);
-  const rowAt = (time: number): number =>
-    lowerBound(0, length - 1, (row) => (callTime[row] as number) < time * 1e9);
-  const violations = [...accused, ...reportTimes.slice(0, MOST_ANOMALIES).map(rowAt)];
-  const others = [0, length - 1, ...faultTimes.map(rowAt)];
   let totals: Html | undefined;
-  for (let most = Math.min(length, MOST_OPERATIONS); ;) {
-    const rows = rowsOf(windowsOf(length, violations, others, most));
-    const { columns, ...lists } = columnsOf(run.history, rows, seconds, (run.states?.length ?? 0) > 0);
+  for (let most = limit; ;) {
+    const ids = rowsOf(windowsOf(length, violations, others, most));
+    // Narrower windows around the violations leave more room for the others, which may then exceed what was read.
+    const rows = long
+      ? ids.map((id) => rowIn(history, id)).filter((row, i) => history.origin?.[row] === ids[i])
+      : ids;
+    const { columns, ...lists } = columnsOf(history, rows, seconds, (run.states?.length ?? 0) > 0);
     const manifest: Manifest = {
-      ...manifestOf(run, rows, faults, seconds),
+      ...manifestOf({ ...run, history }, rows, faults, seconds),
       ...lists,
       context,
     };
     if (rows.length < length)
       totals ??= templatesOf(
         columnsOfTotals(
-          totalsOf({ start: callTime, end: returnTime, outcome, duration: seconds * 1e6 }, undefined, 1000),
+          totalsOf(
+            { start: callTime, end: returnTime, outcome, weights, duration: seconds * 1e6 },
+            undefined,
+            1000,
+          ),
         ),
       );
     const own = html`${template('manifest', JSON.stringify(manifest))}${columns}${totals}`;
@@ -129,14 +151,16 @@ const deflate = (content: Uint8Array | string): Buffer =>
   deflateRawSync(content, typeof content === 'string' ? {} : { strategy: constants.Z_RLE });
 
 /** Returns the anomalies that refer to operations in this history, starting with the anomaly of the counterexample. */
-function anomaliesOf({ result, history }: RunWithHistory): readonly Anomaly[] {
+function anomaliesOf({ result, history, long }: RunWithHistory): readonly Anomaly[] {
   if (result === undefined) return [];
   const first = result.counterexample?.anomaly;
   const others = leaves(result.checks)
     .flatMap(({ anomalies }) => anomalies)
     .filter(({ kind, explanation }) => kind !== first?.kind || explanation !== first.explanation);
   return [...(first ? [first] : []), ...others]
-    .filter(({ operations }) => operations.length > 0 && operations.every((id) => id < history.length))
+    .filter(
+      ({ operations }) => operations.length > 0 && operations.every((id) => id < (long ?? history).length),
+    )
     .slice(0, MOST_ANOMALIES);
 }
 
@@ -147,9 +171,10 @@ function manifestOf(
   seconds: number,
 ): Omit<Manifest, 'context' | 'keys' | 'errors' | 'words' | 'keysOfWords' | 'nullCode'> {
   const { plan, history, annotations } = run;
-  const rowOf = (id: number): number => lowerBound(0, rows.length, (row) => (rows[row] as number) < id);
+  const rowOf = (id: number): number => rowIn({ origin: rows }, rowIn(history, id));
+  const operationOf = (id: number): Operation => ({ ...history.operation(rowIn(history, id)), id });
   const blame = (anomaly: Anomaly): { impossible?: number } => {
-    const id = blamedIn(anomaly, (one) => history.operation(one).returnTime);
+    const id = blamedIn(anomaly, (one) => operationOf(one).returnTime);
     return id === undefined ? {} : { impossible: rowOf(id) };
   };
   return {
@@ -189,10 +214,7 @@ function manifestOf(
           isMissed: i >= readFrom.length,
         })),
       ),
-      keys: accusedKeys(
-        anomaly,
-        anomaly.operations.slice(0, MOST_ACCUSED).map((id) => history.operation(id)),
-      ),
+      keys: accusedKeys(anomaly, anomaly.operations.slice(0, MOST_ACCUSED).map(operationOf)),
     })),
     reports: reportsOf(annotations)
       .slice(0, MOST_ANOMALIES)
@@ -202,13 +224,14 @@ function manifestOf(
 
 const hasSessions = ({ session, process }: History): boolean => session !== process;
 
-function gapsOf({ callTime }: History, rows: Int32Array): Gap[] {
+function gapsOf({ callTime, origin }: History, rows: Int32Array): Gap[] {
   const microseconds = (id: number): number => Math.round((callTime[id] as number) / 1000);
   const gaps: Gap[] = [];
   for (let row = 1; row < rows.length; row++) {
     const [before, id] = [rows[row - 1] as number, rows[row] as number];
-    if (id > before + 1)
-      gaps.push({ row, operations: id - before - 1, from: microseconds(before + 1), to: microseconds(id) });
+    const operations = (origin?.[id] ?? id) - (origin?.[before] ?? before) - 1;
+    const from = microseconds(origin ? before : before + 1);
+    if (operations > 0) gaps.push({ row, operations, from, to: microseconds(id) });
   }
   return gaps;
 }

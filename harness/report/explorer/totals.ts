@@ -45,7 +45,11 @@ export function columnsOfTotals({
  * `perMicrosecond` to get microseconds.
  */
 export function totalsOf(
-  run: Pick<OperationColumns, 'start' | 'end' | 'outcome'> & { readonly duration: number },
+  run: Pick<OperationColumns, 'start' | 'end' | 'outcome'> & {
+    readonly duration: number;
+    /** The number of operations that each row stands for. The default is 1. */
+    readonly weights?: Uint32Array | undefined;
+  },
   mask: Uint8Array | undefined,
   perMicrosecond = 1,
 ): BinnedTotals {
@@ -56,13 +60,14 @@ export function totalsOf(
     if (mask !== undefined && mask[row] === 0) continue;
     const start = (run.start[row] as number) / perMicrosecond;
     const end = Math.min(run.duration, (run.end[row] as number) / perMicrosecond);
+    const weight = run.weights?.[row] ?? 1;
     const ofOutcome = counts[run.outcome[row] as typeof OK | typeof FAIL | typeof INFO];
     const endBin = Math.min(BINS - 1, Math.floor(end * scale));
-    ofOutcome[endBin] = (ofOutcome[endBin] as number) + 1;
+    ofOutcome[endBin] = (ofOutcome[endBin] as number) + weight;
     const startBin = Math.min(BINS - 1, Math.floor(start * scale));
     const latency = Math.max(0, Math.round(end - start));
     const cell = startBin * STEPS + (latency < TABLE_SIZE ? (steps[latency] as number) : stepOf(latency));
-    if ((heat[cell] as number) < 65_535) heat[cell]!++;
+    heat[cell] = Math.min(65_535, (heat[cell] as number) + weight);
   }
   return { bins: BINS, counts, heat };
 }

@@ -24,7 +24,7 @@ export function explorer(run: EmbeddableRun, faults: readonly RecordedFault[], o
 function summary({ history, result }: EmbeddableRun): string {
   if (history === undefined) return '';
   const { ok, failed, unknown } = totalsOf(history);
-  const counts = `${plural(history.length, 'operation')}: ${formatCount(ok)} ok, ${formatCount(failed)} failed, ${formatCount(unknown)} unknown`;
+  const counts = `${plural(ok + failed + unknown, 'operation')}: ${formatCount(ok)} ok, ${formatCount(failed)} failed, ${formatCount(unknown)} unknown`;
   if (result === undefined) return counts;
   const { p50, p99 } = result.metrics.latencyMs;
   return `${counts} · median latency ${formatDuration(p50 / 1000)}, 99th percentile ${formatDuration(p99 / 1000)}`;
@@ -35,13 +35,16 @@ function timeline(run: EmbeddableRun, faults: readonly RecordedFault[], mostByte
   const { history, historyProblem } = run;
   if (history === undefined || history.length === 0)
     return historyProblem === undefined && html`<p class="empty">No operation was recorded.</p>`;
-  const seconds = Math.max(0.001, totalsOf(history).seconds, ...faults.map(({ to, from }) => to ?? from));
+  const seconds = faults.reduce(
+    (last, { from, to = from }) => Math.max(last, to),
+    Math.max(0.001, totalsOf(history).seconds),
+  );
   const { templates, operations } = embed({ ...run, history }, faults, seconds, mostBytes);
   return html`<run-explorer>
       <p class="empty">The timeline of all operations needs JavaScript.</p>
       ${templates} </run-explorer
     >${
-      operations < history.length &&
+      operations < (run.long ?? history).length &&
       html`<p class="so">
         Throughput and latency cover the whole run. The lanes and the filter include only
         ${formatCount(operations)} operations: the first, the last, and those around violations and faults.

@@ -31,7 +31,7 @@ export function faultList(
   const recoveryOf = new Map(
     history === undefined
       ? []
-      : recoveries(history, injected, end === Infinity ? undefined : end / 1e9).map(
+      : recoveries(history, injected.slice(0, LISTED + 1), end === Infinity ? undefined : end / 1e9).map(
           (recovery, i) => [injected[i], recovery] as const,
         ),
   );

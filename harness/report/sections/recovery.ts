@@ -1,5 +1,5 @@
-import type { History } from 'knossos-js';
 import { OK } from 'knossos-js/results';
+import type { Sample } from '../../record/long/sample.ts';
 import type { RecordedFault } from '../../record/recorded-faults.ts';
 import { lowerBound } from '../../support/lower-bound.ts';
 
@@ -33,12 +33,12 @@ const STEP = 0.05;
  * @param loadEnds the time at which the load ended, in seconds. Operations that completed after this time are ignored.
  */
 export function recoveries(
-  history: History,
+  history: Sample,
   faults: readonly RecordedFault[],
   loadEnds = Infinity,
 ): Recovery[] {
   const ends = okEnds(history);
-  const last = Math.min(loadEnds, ends.at(-1) ?? 0);
+  const last = Math.min(loadEnds, ends.times.at(-1) ?? 0);
   return faults.map((fault): Recovery => {
     let calmFrom = Math.max(0, fault.from - LOOK_BACK);
     let next = Infinity;
@@ -71,21 +71,37 @@ export function recoveries(
   });
 }
 
-/** Returns the times at which the `ok` operations completed, in seconds and in ascending order. */
-function okEnds(history: History): Float64Array {
+interface Ends {
+  /** The times at which the `ok` operations completed, in seconds and in ascending order. */
+  readonly times: Float64Array;
+  /** If the history is a sample, `before[i]` is the number of operations that the first `i` times stand for. */
+  readonly before?: Float64Array;
+}
+
+function okEnds(history: Sample): Ends {
   const ends = new Float64Array(history.length);
   let n = 0;
   for (let i = 0; i < history.length; i++)
     if (history.outcome[i] === OK) ends[n++] = (history.returnTime[i] as number) / 1e9;
-  return ends.subarray(0, n).sort();
+  const { weights, outcome, returnTime } = history;
+  const times = ends.subarray(0, n).sort();
+  if (weights === undefined) return { times };
+  const before = new Float64Array(n + 1);
+  for (const [i, weight] of weights.entries())
+    if (outcome[i] === OK) before[countBefore(times, (returnTime[i] as number) / 1e9) + 1]! += weight;
+  for (let i = 1; i <= n; i++) before[i]! += before[i - 1] as number;
+  return { times, before };
 }
 
-function rate(ends: Float64Array, from: number, to: number): number {
-  const countBefore = (time: number) => lowerBound(0, ends.length, (i) => (ends[i] as number) < time);
-  return (countBefore(to) - countBefore(from)) / (to - from);
+const countBefore = (times: Float64Array, time: number): number =>
+  lowerBound(0, times.length, (i) => (times[i] as number) < time);
+
+function rate({ times, before }: Ends, from: number, to: number): number {
+  const [first, end] = [countBefore(times, from), countBefore(times, to)];
+  return ((before?.[end] ?? end) - (before?.[first] ?? first)) / (to - from);
 }
 
-function lowestRate(ends: Float64Array, from: number, to: number, window: number): number {
+function lowestRate(ends: Ends, from: number, to: number, window: number): number {
   let lowest = rate(ends, from, Math.max(to, from + window));
   for (let t = from; t + window <= to; t += STEP) lowest = Math.min(lowest, rate(ends, t, t + window));
   return lowest;
@@ -95,7 +111,7 @@ function lowestRate(ends: Float64Array, from: number, to: number, window: number
  * Returns how long it took, starting at `from`, for the throughput to reach `enough` and stay there. The result is 0 if
  * the throughput never fell below that level, and is at most `to - from`.
  */
-function lastBelow(ends: Float64Array, from: number, to: number, window: number, enough: number): number {
+function lastBelow(ends: Ends, from: number, to: number, window: number, enough: number): number {
   for (let t = to - window; t >= from; t -= STEP)
     if (rate(ends, t, t + window) < enough) return t + window - from;
   return 0;

@@ -1,4 +1,4 @@
-import type { History } from 'knossos-js';
+import type { Sample } from '../../record/long/sample.ts';
 
 /** Totals that can be computed from a history alone, before there is a verdict. */
 export interface HistoryTotals {
@@ -9,11 +9,11 @@ export interface HistoryTotals {
   readonly seconds: number;
 }
 
-export function totalsOf({ length, outcome, callTime, returnTime }: History): HistoryTotals {
+export function totalsOf({ length, outcome, callTime, returnTime, weights }: Sample): HistoryTotals {
   const counts: [ok: number, failed: number, unknown: number] = [0, 0, 0];
   let last = 0;
   for (let row = 0; row < length; row++) {
-    counts[outcome[row] as number]!++;
+    counts[outcome[row] as number]! += weights?.[row] ?? 1;
     const end = returnTime[row] as number;
     last = Math.max(last, end === Infinity ? (callTime[row] as number) : end);
   }

@@ -37,7 +37,7 @@ export async function shrinkRun(
   { folder, results, budget, isTrusted }: ShrinkRequest,
   print: Print,
 ): Promise<Judged> {
-  const { plan, result, history, annotations } = await readRun(folder);
+  const { plan, result, history, annotations } = await readRun(folder, 'whole');
   const shown = result.counterexample;
   const isReal = plan.runtime !== 'sim' && plan.runtime !== 'vm';
   if (result.verdict !== 'violation' || (shown === undefined && !isReal) || history === undefined)

@@ -1,0 +1,51 @@
+/** What a worker thread does with one part of a long history. See in-parts.ts. */
+import { phaseAnnotation, type Annotation } from '../record/annotations.ts';
+import { readPart, type Part } from '../record/long/parts.ts';
+import type { Plan } from '../record/plan.ts';
+import { recordedFaults } from '../record/recorded-faults.ts';
+import { check, type Subject } from './check.ts';
+import type { Checked } from './checked.ts';
+import { endStateOf, type EndState } from './end-state.ts';
+import { isolatedWrites, type Health } from './health.ts';
+import { requiredEvents } from './statistics.ts';
+
+export interface PartToCheck {
+  readonly path: string;
+  readonly part: Part;
+  readonly annotations: readonly Annotation[];
+  readonly plan: Pick<Plan, 'nodes' | 'clients' | 'requires'>;
+  /** The required events that an earlier part has shown, and that need not be looked for again. */
+  readonly seen: readonly string[];
+  /** The time limit for each checker, in milliseconds. */
+  readonly ms: number;
+  readonly memoryBytes: number;
+}
+
+/** The results of the checkers for one part, and the statistics that need all operations on its keys. */
+export interface CheckedPart {
+  /** Operations are identified by the ids that they have in the whole history. */
+  readonly checks: readonly Checked[];
+  readonly endState: EndState;
+  readonly isolated: Health['isolated'];
+  /** The required events that this part or an earlier one shows. */
+  readonly seen: readonly string[];
+}
+
+export async function checkPart(subject: Subject, request: PartToCheck): Promise<CheckedPart> {
+  const { workload, options, models } = subject;
+  const { path, part, annotations, plan, seen, ms, memoryBytes } = request;
+  const { origin: ids, ...history } = readPart(path, part);
+  const checks: Checked[] = [];
+  for (const checker of workload.checkers(options, models).keys()) {
+    const budget = { deadline: Date.now() + ms, memoryBytes, defersMap: true };
+    checks.push(await check(subject, checker, { history, annotations, ids }, budget));
+  }
+  const faults = recordedFaults(annotations);
+  const events = Object.entries(requiredEvents(workload, options, models, plan, annotations, faults));
+  return {
+    checks,
+    endState: endStateOf(history, workload.reads, phaseAnnotation(annotations, 'final')?.time ?? Infinity),
+    isolated: isolatedWrites(history, annotations, faults, plan.nodes, workload.reads),
+    seen: events.flatMap(([what, occurred]) => (seen.includes(what) || occurred(history) ? what : [])),
+  };
+}

@@ -1,0 +1,225 @@
+/** Checks a long history one part at a time, with the same checkers as any other history. See record/long/parts.ts. */
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Anomaly, History, MapLine, ModelName, Verdict } from 'knossos-js';
+import { select } from 'knossos-js/authoring';
+import { rowIn, scanHistory, type LongHistory, type RunHistory } from '../record/long/long-history.ts';
+import type { Division, Part } from '../record/long/parts.ts';
+import { modelsOf } from '../record/plan-models.ts';
+import type { Plan } from '../record/plan.ts';
+import { keepHeapSmall } from '../support/small-heap.ts';
+import type { AnyWorkload } from '../workload.ts';
+import type { CheckedPart } from './check-part.ts';
+import { MAX_ANOMALIES, withoutResult, type Checked } from './checked.ts';
+import type { EndState } from './end-state.ts';
+import { readHistory, withUsageErrors, type HistorySource } from './read-history.ts';
+import { hasOwnWorkload } from './result-of.ts';
+import type { ExactStatistics } from './statistics.ts';
+import type { WorkerReply } from './tasks.ts';
+
+/** A history is divided if its file has more bytes than this, which hold about a million operations on registers. */
+const LONG_BYTES = 2 ** 28;
+const PART_OPERATIONS = 250_000;
+const OVERLAP = 10_000;
+
+/** The models that hold for a history of registers exactly if they hold for each key. */
+const OF_EACH_KEY: readonly ModelName[] = [
+  'linearizable',
+  'strongly-regular',
+  'regular',
+  'safe',
+  'staleness',
+];
+
+/** Returns how a long history of this test is divided, or undefined if it must be checked as a whole. */
+export function divisionOf(plan: Plan, workload: AnyWorkload): Division | undefined {
+  // A user's workload may have copied the method from an included one, and replaced its checkers.
+  if (workload.operationsPerKey === undefined || hasOwnWorkload(plan)) return undefined;
+  const isExact = workload.hasRegisters && modelsOf(plan, workload).every((one) => OF_EACH_KEY.includes(one));
+  return { operations: PART_OPERATIONS, overlap: isExact ? 0 : OVERLAP };
+}
+
+/**
+ * Reads the history of a run for {@link judge}. A long history is divided into parts if the workload allows that, and
+ * any other is read into memory. Rejects with the errors of {@link readHistory}.
+ */
+export async function readForJudge(
+  { plan, workload }: { readonly plan: Plan; readonly workload: AnyWorkload },
+  source: HistorySource,
+  { signal, print }: { readonly signal?: AbortSignal; readonly print?: (line: string) => void } = {},
+): Promise<RunHistory> {
+  const division = divisionOf(plan, workload);
+  if (division === undefined || typeof source !== 'string') return readHistory(source);
+  const path = join(source, 'history.jsonl');
+  const { size = 0 } = statSync(path, { throwIfNoEntry: false }) ?? {};
+  if (size <= LONG_BYTES) return readHistory(source);
+  keepHeapSmall();
+  print?.(`Dividing ${(size / 1e9).toFixed(1)} GB of history into parts.`);
+  return await scanHistory(path, { division, deadlineMs: plan.deadlineMs, signal }).catch(
+    (error: unknown) => {
+      throw withUsageErrors(error);
+    },
+  );
+}
+
+/** The results for a whole history, which were combined from those for its parts. */
+export interface CheckedParts {
+  readonly checks: Checked[];
+  readonly exact: ExactStatistics;
+  /** The first part that has a violation. */
+  readonly violated: Part | undefined;
+}
+
+/**
+ * Checks the parts of a history in turn. If a part cannot be checked, each checker's result for it is `unknown`.
+ *
+ * @param checkers the names of the workload's checkers
+ * @param checkPart checks one part, given the required events that the earlier parts have shown
+ */
+export async function checkInParts(
+  { parts, overlap, keys, concurrency }: LongHistory,
+  checkers: readonly string[],
+  checkPart: (part: Part, seen: readonly string[]) => Promise<WorkerReply<CheckedPart>>,
+): Promise<CheckedParts> {
+  const checks = checkers.map((): Checked[] => []);
+  const endStates: EndState[] = [];
+  const isolated = new Map<string, number>();
+  let seen: readonly string[] = [];
+  let violated: Part | undefined;
+  for (const part of parts) {
+    const reply = await checkPart(part, seen);
+    for (const [i, checker] of checkers.entries()) {
+      const own = checks[i] as Checked[];
+      own.push(
+        'failed' in reply ? withoutResult(checker, reply.failed) : (reply.answer.checks[i] as Checked),
+      );
+      if (own.at(-1)?.verdict.valid === false) violated ??= part;
+    }
+    if ('failed' in reply) continue;
+    ({ seen } = reply.answer);
+    endStates.push(reply.answer.endState);
+    const { node, writes } = reply.answer.isolated ?? {};
+    if (node === undefined || writes === undefined) continue;
+    // A sum would count the writes in an overlap twice.
+    const before = isolated.get(node) ?? 0;
+    isolated.set(node, overlap === 0 ? before + writes : Math.max(before, writes));
+  }
+  const [most] = [...isolated]
+    .map(([node, writes]) => ({ node, writes }))
+    .toSorted((a, b) => b.writes - a.writes);
+  const sum = (count: 'keys' | 'written' | 'leftOut'): number =>
+    endStates.reduce((total, one) => total + one[count], 0);
+  const endState = {
+    keys: sum('keys'),
+    written: sum('written'),
+    leftOut: sum('leftOut'),
+    unanswered: [...new Set(endStates.flatMap(({ unanswered }) => unanswered))],
+    error: endStates.find(({ error }) => error !== undefined)?.error,
+  };
+  return {
+    checks: checks.map(ofWhole),
+    exact: { keys, concurrency, endState, isolated: most, seen },
+    violated,
+  };
+}
+
+/** The other models are checked on the keys that were used within this many operations of a violation. */
+const NEAR = 2000;
+
+/** Returns all operations of a part whose keys were used near the operations with the given ids. */
+export function keysNear(part: History, ids: readonly number[]): History {
+  const near = ids
+    .map((id) => rowIn(part, id))
+    .map((row) => part.key.subarray(Math.max(0, row - NEAR), row + NEAR));
+  const keys = new Set(near.flatMap((some) => [...some]));
+  return select(
+    part,
+    [...part.key.keys()].filter((row) => keys.has(part.key[row] as number)),
+  );
+}
+
+/** Combines the results of one checker for the parts of a history. The first violation is the one that is shown. */
+function ofWhole(parts: readonly Checked[]): Checked {
+  const shown = parts.find((part) => part.shown)?.shown;
+  return { verdict: merged(parts.map(({ verdict }) => verdict)), ...(shown && { shown }) };
+}
+
+type Levels = Readonly<Record<string, MapLine['proof']>>;
+
+function merged(verdicts: readonly (Verdict & { readonly levels?: Levels })[]): Verdict {
+  const withValidity = (wanted: Verdict['valid']) => verdicts.find(({ valid }) => valid === wanted);
+  const worst = withValidity(false) ?? withValidity('unknown') ?? (verdicts[0] as (typeof verdicts)[number]);
+  const { checker, valid, reason, reasonKind, isSuspicious, disproves, extents, levels } = worst;
+  const parts = Map.groupBy(
+    verdicts.flatMap((verdict) => verdict.parts ?? []),
+    (part) => part.checker,
+  );
+  const proofOf = (level: string): MapLine['proof'] => {
+    const proofs = verdicts.map((verdict) => verdict.levels?.[level]);
+    return proofs.includes('refuted')
+      ? 'refuted'
+      : proofs.every((one) => one === 'proven')
+        ? 'proven'
+        : 'unknown';
+  };
+  const [allowed, histograms] = [
+    someOfEachKind(verdicts.flatMap((one) => one.allowed ?? [])),
+    sumOf(verdicts),
+  ];
+  return {
+    checker,
+    valid,
+    ...(reason !== undefined && { reason }),
+    ...(reasonKind && { reasonKind }),
+    ...(isSuspicious && { isSuspicious }),
+    ...(disproves && { disproves }),
+    anomalies: someOfEachKind(verdicts.flatMap(({ anomalies }) => anomalies)),
+    ...(allowed.length > 0 && { allowed }),
+    // A part without a violation does not say how many operations could have been affected, so there is no total.
+    ...(extents && {
+      extents: extents.map((one) => ({ ...one, of: `${one.of} in one part of the history` })),
+    }),
+    facts: factsOf(verdicts),
+    ...(histograms.length > 0 && { histograms }),
+    ...(levels && {
+      levels: Object.fromEntries(Object.keys(levels).map((level) => [level, proofOf(level)])),
+    }),
+    ...(parts.size > 0 && { parts: [...parts.values()].map(merged) }),
+  };
+}
+
+/** The facts that are bounds on staleness. A bound that is a text says that it could not be measured. */
+const BOUNDS = ['k', 'Δ, ms'];
+
+/** Returns the facts that are true of the whole history. Counts and measurements of single parts are left out. */
+function factsOf(verdicts: readonly Verdict[]): Verdict['facts'] {
+  const entries = Object.entries(verdicts[0]?.facts ?? {}).flatMap(([name, first]) => {
+    const all = verdicts.flatMap(({ facts }) => facts[name] ?? []);
+    if (BOUNDS.includes(name))
+      return [[name, all.find((one) => typeof one === 'string') ?? Math.max(...(all as number[]))] as const];
+    return typeof first === 'string' && all.every((one) => one === first) ? [[name, first] as const] : [];
+  });
+  return Object.fromEntries(entries);
+}
+
+/** Returns the first anomalies, but prefers the first of each kind, so that a frequent kind cannot hide another. */
+function someOfEachKind(anomalies: readonly Anomaly[]): Anomaly[] {
+  // Parts that overlap may have found the same anomaly.
+  const distinct = [
+    ...new Map(anomalies.map((one) => [`${one.kind} ${one.operations.join()}`, one])).values(),
+  ];
+  const firsts = [...Map.groupBy(distinct, ({ kind }) => kind).values()].flatMap((all) => all.slice(0, 1));
+  const kept = new Set([...new Set([...firsts, ...distinct])].slice(0, MAX_ANOMALIES));
+  return distinct.filter((anomaly) => kept.has(anomaly));
+}
+
+function sumOf(verdicts: readonly Verdict[]): NonNullable<Verdict['histograms']> {
+  const all = verdicts.flatMap(({ histograms = [] }) => histograms);
+  return [...Map.groupBy(all, ({ name }) => name)].map(([name, alike]) => {
+    const counts = new Map<number, number>();
+    for (const { upTo, count } of alike.flatMap(({ bars }) => bars))
+      counts.set(upTo, (counts.get(upTo) ?? 0) + count);
+    const bars = [...counts].map(([upTo, count]) => ({ upTo, count })).toSorted((a, b) => a.upTo - b.upTo);
+    return { name, unit: alike[0]?.unit ?? '', bars };
+  });
+}

@@ -1,0 +1,123 @@
+/** Decides whether this machine can record and check a test, before its load begins and while it runs. */
+import { statfsSync, statSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { UsageError } from '../errors.ts';
+import { divisionOf } from '../judge/in-parts.ts';
+import type { PreparedTest } from '../plan/prepare.ts';
+import { BYTES_PER_OPERATION } from '../record/long/long-history.ts';
+import { formatCount } from '../report/format.ts';
+import { keepHeapSmall } from '../support/small-heap.ts';
+
+/** The free bytes on the disk of the results, and in memory. */
+export interface Room {
+  readonly disk: number;
+  readonly memory: number;
+}
+
+type Test = Pick<PreparedTest, 'plan' | 'workload'>;
+
+/** A test with fewer operations is never refused. */
+const LONG_OPERATIONS = 1e6;
+/** Events are numbered with 32-bit integers. This leaves room for the final phase. */
+const MAX_OPERATIONS = 9e8;
+/**
+ * The memory that checking takes for each operation, in bytes: in parts, and as a whole. The second
+ * figure is that of transactions, which need the most.
+ */
+const MEMORY = { inParts: 10, whole: 500 };
+/** A load is stopped when the disk has less room than this, and a twentieth of the history for the final phase. */
+const RESERVE_BYTES = 2 ** 28;
+const POLL_MS = 2000;
+
+const gigabytes = (bytes: number): string => `${(bytes / 1e9).toFixed(1)} GB`;
+
+/** Measures the room for a test whose results go to `folder`, which need not exist yet. */
+export function roomIn(folder: string): Room {
+  try {
+    const { bavail, bsize, blocks } = statfsSync(folder);
+    // Some virtual file systems report no size at all.
+    return { disk: blocks === 0 ? Infinity : bavail * bsize, memory: process.availableMemory() };
+  } catch {
+    return dirname(folder) === folder ? { disk: Infinity, memory: Infinity } : roomIn(dirname(folder));
+  }
+}
+
+/** Returns the most operations that can be checked with this much memory, with the reason and the remedy. */
+function checkable({ plan, workload }: Test, memory: number): { most: number; why: string; remedy: string } {
+  const division = divisionOf(plan, workload);
+  const options = { ...workload.defaults, ...plan.workload.options };
+  const whole = memory / MEMORY.whole;
+  const room = `${gigabytes(memory)} of memory`;
+  const remedy = 'run several shorter tests, as `labrys nightly` does';
+  if (division === undefined)
+    return { most: whole, why: `the history of ${workload.name} is checked as a whole, in ${room}`, remedy };
+  if ((workload.operationsPerKey?.(options) ?? 0) > whole)
+    return {
+      most: whole,
+      why: `its keys are used for so long that the history must be checked as a whole, in ${room}`,
+      remedy: 'replace the keys sooner, as with --with perKey=250',
+    };
+  const most = memory / MEMORY.inParts;
+  return most < MAX_OPERATIONS
+    ? { most, why: `the check must remember its keys in ${room}`, remedy }
+    : { most: MAX_OPERATIONS, why: 'the events of a history are numbered with 31 bits', remedy };
+}
+
+/**
+ * Throws a {@link UsageError} that names the remedy if the history of the test would not fit on the disk, or could not
+ * be checked. The length of a test at the maximum rate is unknown, so only {@link watchCapacity} limits it.
+ */
+export function requireCapacity(test: Test, { disk, memory }: Room): void {
+  const { perSecond = 0, seconds = 0, operations: selected } = test.plan.phases[0] ?? {};
+  const operations = perSecond * seconds;
+  if (operations < LONG_OPERATIONS || selected) return;
+  const about = `the test would have about ${formatCount(Math.round(operations))} operations`;
+  const shorter = (most: number): string =>
+    `Use --time ${Math.max(1, Math.floor((0.9 * most) / perSecond / 60))}m or a lower --rate`;
+  const bytes = operations * BYTES_PER_OPERATION;
+  if (bytes > disk)
+    throw new UsageError(
+      `${about}, whose history takes at least ${gigabytes(bytes)}, but the disk has only ${gigabytes(disk)} free`,
+      { hint: `${shorter(disk / BYTES_PER_OPERATION)}, or choose another disk with --results.` },
+    );
+  const { most, why, remedy } = checkable(test, memory);
+  if (operations > most)
+    throw new UsageError(
+      `${about}, but only ${formatCount(Math.floor(most))} can be checked, because ${why}`,
+      {
+        hint: `${shorter(most)}, or ${remedy}.`,
+      },
+    );
+}
+
+/**
+ * Returns why a load that has recorded this many bytes must end now, or undefined if it may go on. A long line counts
+ * as several operations, because it takes as much memory.
+ *
+ * @param room the room that is left on the disk, and the memory that was free when the test began
+ */
+export function whyFull(test: Test, bytes: number, room: Room): string | undefined {
+  const operations = bytes / BYTES_PER_OPERATION;
+  if (operations < LONG_OPERATIONS) return undefined;
+  if (room.disk < RESERVE_BYTES + bytes / 20) return `the disk has only ${gigabytes(room.disk)} free`;
+  const { most, why } = checkable(test, room.memory);
+  return operations > most ? `${why}, which is too little for more` : undefined;
+}
+
+/**
+ * Calls `onFull` with the reason if a load must end early so that its history can still be checked. It polls on the
+ * real clock until the result is disposed.
+ */
+export function watchCapacity(test: Test, folder: string, onFull: (reason: string) => void): Disposable {
+  const { memory } = roomIn(folder);
+  const timer = setInterval(() => {
+    const { size = 0 } = statSync(join(folder, 'history.jsonl'), { throwIfNoEntry: false }) ?? {};
+    if (size < LONG_OPERATIONS * BYTES_PER_OPERATION) return;
+    keepHeapSmall();
+    const reason = whyFull(test, size, { ...roomIn(folder), memory });
+    if (reason === undefined) return;
+    clearInterval(timer);
+    onFull(reason);
+  }, POLL_MS).unref();
+  return { [Symbol.dispose]: () => clearInterval(timer) };
+}
