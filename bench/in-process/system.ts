@@ -1,0 +1,54 @@
+/** Registers in the process of the clients, which answer in the next turn of the event loop. See long-test.ts. */
+import { clientFor, defineSystem } from 'labrys';
+import register from '../../workloads/register.ts';
+
+/** Setting `isDue` makes one read return a value that was overwritten long before. `key` is then the key of that read. */
+export const stale: { isDue: boolean; key?: unknown } = { isDue: false };
+
+const stored = new Map<unknown, number>();
+/** The values that keys had when the stale read became due, and how often they have changed since. */
+const old = new Map<unknown, { readonly value: number; changes: number }>();
+/** After this many changes, the write that replaced the old value has been acknowledged. */
+const CHANGES = 40;
+
+function write(key: unknown, value: number): true {
+  stored.set(key, value);
+  if (!stale.isDue) return true;
+  const known = old.get(key);
+  if (known) known.changes++;
+  else old.set(key, { value, changes: 0 });
+  return true;
+}
+
+function read(key: unknown): number | null {
+  const known = stale.isDue ? old.get(key) : undefined;
+  if (known === undefined || known.changes < CHANGES) return stored.get(key) ?? null;
+  Object.assign(stale, { isDue: false, key });
+  return known.value;
+}
+
+let waiting: (() => void)[] = [];
+const later = <T>(answer: () => T): Promise<T> =>
+  new Promise((resolve) => {
+    if (waiting.push(() => resolve(answer())) > 1) return;
+    setImmediate(() => {
+      const due = waiting;
+      waiting = [];
+      for (const act of due) act();
+    });
+  });
+
+export default defineSystem({
+  name: 'in-process',
+  ports: {},
+  recipe: () => ({ command: ['sleep', 'infinity'] }),
+  ready: async () => {},
+  clients: [
+    clientFor(register, () => ({
+      read: ({ key }) => later(() => read(key)),
+      write: ({ key, value }) => later(() => void write(key, value)),
+      cas: ({ key, value: [from, to] }) => later(() => stored.get(key) === from && write(key, to)),
+      delete: ({ key }) => later(() => void stored.delete(key)),
+    })),
+  ],
+});
