@@ -12,6 +12,9 @@ import { INFO, OK } from './outcome-codes.ts';
  */
 const BYTES_PER_ROW = 52;
 const SAMPLE_ROWS = 1000;
+const SMALL_PROCESSES = 2 ** 16;
+/** A dictionary with at most this many entries is searched from its beginning, which is faster than using a map. */
+const FEW_ENTRIES = 8;
 
 /** Thrown if a history does not fit in memory. */
 export class HistoryTooLong extends Error {
@@ -50,13 +53,13 @@ export class TableBuilder<Ops extends Operations = Operations> {
    * Maps each process to the index of its pending operation in the table, or to −1 if it has none. After an `info`
    * event, the value is `-2 - row`, so that a late response can still find the operation.
    */
-  readonly #pending = new Map<number, number>();
+  readonly #pending = new RowsByProcess();
   #last = -1;
   #expected = 1024;
   /** The number of operations that have a session. */
   #withSession = 0;
   /** For each process, the index of its most recent operation that has a session. */
-  readonly #lastWithSession = new Map<number, number>();
+  readonly #lastWithSession = new RowsByProcess();
   #redirectedReads: Record<number, { readonly call: number; readonly callTime: number }> | undefined;
 
   /**
@@ -104,7 +107,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
     node: number,
     session?: number,
   ): string | undefined {
-    if ((this.#pending.get(process) ?? -1) >= 0)
+    if (this.#pending.get(process) >= 0)
       return `process ${this.nameOfProcess(process)} invokes ${this.names.entries[f]} before its previous operation has completed`;
     if (f > 255) return `${this.names.entries[f]} is the 257th operation name, and the limit is 256`;
     const problem = this.#checkIndex(index);
@@ -146,7 +149,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
     node = -1,
     key?: Key,
   ): string | undefined {
-    const pending = this.#pending.get(process) ?? -1;
+    const pending = this.#pending.get(process);
     const row = pending < 0 && outcome !== INFO ? -2 - pending : pending;
     if (row < 0)
       return `process ${this.nameOfProcess(process)} completes ${this.names.entries[f]}, but has no pending operation`;
@@ -177,7 +180,7 @@ export class TableBuilder<Ops extends Operations = Operations> {
    * session. Returns true if the session changed and the operation had already ended with `info`.
    */
   moveToSession(process: number, session: number): boolean {
-    const pending = this.#pending.get(process) ?? -1;
+    const pending = this.#pending.get(process);
     const row = pending < 0 ? -2 - pending : pending;
     if (row < 0) return false;
     const isMoved = this.#columns.session[row] !== session;
@@ -258,20 +261,35 @@ function hasOverlappingSession({ session, call, return: returned }: Columns): bo
   });
 }
 
+/** Maps each process to a row, which is −1 at first. Small process numbers index an array, which is faster than a map. */
+class RowsByProcess {
+  readonly #small: number[] = [];
+  readonly #others = new Map<number, number>();
+
+  get(process: number): number {
+    if (process < 0 || process >= SMALL_PROCESSES) return this.#others.get(process) ?? -1;
+    return process < this.#small.length ? this.#small[process] : -1;
+  }
+
+  set(process: number, row: number): void {
+    if (process < 0 || process >= SMALL_PROCESSES) return void this.#others.set(process, row);
+    while (this.#small.length < process) this.#small.push(-1);
+    this.#small[process] = row;
+  }
+}
+
 /** Numbers distinct names from 0 in order of first appearance. */
 export class Dictionary<T extends string | number> {
   readonly entries: T[] = [];
   readonly #indexes = new Map<T, number>();
-  #last: T | undefined;
-  #lastIndex = -1;
 
   indexOf(entry: T): number {
-    // A name is usually the same as the previous one, so try that before the map.
-    if (entry === this.#last) return this.#lastIndex;
-    this.#last = entry;
-    this.#lastIndex = numberIn(this.#indexes, entry);
-    if (this.#lastIndex === this.entries.length) this.entries.push(entry);
-    return this.#lastIndex;
+    const { entries } = this;
+    if (entries.length <= FEW_ENTRIES)
+      for (let index = 0; index < entries.length; index++) if (entries[index] === entry) return index;
+    const index = numberIn(this.#indexes, entry);
+    if (index === entries.length) entries.push(entry);
+    return index;
   }
 }
 

@@ -41,7 +41,9 @@ export function historyWith<Ops extends Operations = Operations>(data: TableData
 function operation(this: History, id: number): Operation {
   if (!(id >= 0 && id < this.length))
     throw new RangeError(`there is no operation ${id} in a history of ${this.length} operations`);
-  const [key, node, error] = [this.key[id], this.node[id], this.error[id]];
+  const key = this.key[id];
+  const node = this.node[id];
+  const error = this.error[id];
   return {
     id,
     process: this.process[id],
@@ -92,6 +94,18 @@ export function select<Ops extends Operations>(history: History<Ops>, rows: Arra
     ...columns,
     origin: new Int32Array(rows),
   });
+}
+
+/**
+ * Like {@link select}, for the operations whose keys satisfy a condition. The condition receives the number of a key,
+ * or −1 for operations without a key. If it accepts every operation, the result is the history itself.
+ */
+export function selectKeys(history: History, isSelected: (key: number) => boolean): History {
+  const { key, keys, length } = history;
+  const flags = Uint8Array.from({ length: keys.length + 1 }, (_, k) => Number(isSelected(k - 1)));
+  const rows: number[] = [];
+  for (let row = 0; row < length; row++) if (flags[key[row] + 1] === 1) rows.push(row);
+  return rows.length === length ? history : select(history, rows);
 }
 
 /**

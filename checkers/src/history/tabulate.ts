@@ -8,6 +8,7 @@ import type {
   UntypedOperations,
 } from '../history.ts';
 import { TableBuilder } from './builder.ts';
+import { OK } from './outcome-codes.ts';
 import { OUTCOMES } from './table.ts';
 
 /** A history together with the annotations of its run. */
@@ -89,7 +90,7 @@ export function add<Ops extends Operations>(
     const keyNumber = key === undefined ? -1 : builder.keys.indexOf(key);
     return builder.callOf(index, time, process, f, keyNumber, code, node, session);
   }
-  const outcome = OUTCOMES.indexOf(event.type);
+  const outcome = event.type === 'ok' ? OK : OUTCOMES.indexOf(event.type);
   if (outcome < 0) return `its type is ${event.type}, but must be invoke, ok, fail or info`;
   // A second `info` for the same operation only changes its session.
   if (session !== undefined && builder.moveToSession(process, session) && event.type === 'info')

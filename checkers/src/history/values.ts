@@ -44,6 +44,16 @@ export function decode(code: number, values: Values): unknown {
   return code === NOTHING ? undefined : code;
 }
 
+/** Returns whether a column has a list that satisfies a condition. It does not decode integers, which are far more common. */
+export function someList(column: Int32Array, values: Values, isSought: (list: unknown) => boolean): boolean {
+  for (let row = 0; row < column.length; row++) {
+    if (column[row] <= FALSE) continue;
+    const value = decode(column[row], values);
+    if (Array.isArray(value) && isSought(value)) return true;
+  }
+  return false;
+}
+
 /** A wrapper for a value that has already been encoded, which holds only its code. */
 export class Encoded {
   readonly code: number;

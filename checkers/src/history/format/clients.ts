@@ -79,7 +79,8 @@ function numberNames(column: Int32Array, names: number): number {
   return first;
 }
 
-function isNumber(process: unknown): process is number {
+/** Returns whether a file's name for a process or a session can serve as its number. */
+export function isNumber(process: unknown): process is number {
   return Number.isInteger(process) && Math.abs(process as number) < PROCESS_MAX;
 }
 

@@ -1,19 +1,27 @@
+import { OK } from '../outcome-codes.ts';
 import { add } from '../tabulate.ts';
 import type { ValueEncoder } from '../values.ts';
 import { isNemesis, type Clients } from './clients.ts';
-import { inOrder, isIndex, LateCalls, LineOrder } from './event-order.ts';
+import { inOrder, isIndex, LateCalls, LineOrder, type Moment } from './event-order.ts';
 import type { FormatOptions, ReadHistory } from './file-format.ts';
 import { FileTable } from './file-table.ts';
 import type { Torn } from './lines.ts';
 import { MalformedHistory, type Position } from './malformed.ts';
 import { addMissingCalls } from './missing-calls.ts';
-import type { RecordedEvent, Translator, VisitEvent } from './recorded-event.ts';
+import type { AddOrdinaryEvent, RecordedEvent, Translator, VisitEvent } from './recorded-event.ts';
 import { RunClock } from './run-clock.ts';
 
 /** A file that records calls and returns as separate events. */
 export interface EventFile {
-  /** Visits the events in file order. If an `encoder` is given, it may be used to encode the steps of transactions. */
-  readonly each: (visit: VisitEvent, encoder?: ValueEncoder) => Torn | undefined;
+  /**
+   * Visits the events in file order. If an `encoder` is given, it may be used to encode the steps of transactions. If
+   * `addOrdinary` is given, it may be used instead of `visit`.
+   */
+  readonly each: (
+    visit: VisitEvent,
+    encoder?: ValueEncoder,
+    addOrdinary?: AddOrdinaryEvent,
+  ) => Torn | undefined;
   /**
    * Creates a translator, which converts the file's raw events into history events. It receives them in the order in
    * which they happened.
@@ -39,13 +47,33 @@ function inOrderOfFile(events: EventFile, options: FormatOptions): ReadHistory |
   const table = new EventTable(events, options);
   const { builder } = table;
   const order = new FileOrder(events.hasLines);
-  let [isInOrder, hasCall] = [true, false];
+  let [isInOrder, hasCall, isSampled] = [true, false, false];
   /**
    * The first error found. It is thrown only if all events in the file turn out to be in order, because otherwise the
    * error might disappear once they are sorted.
    */
   let problem: MalformedHistory | undefined;
-  const torn = events.each((event, progress) => {
+  const addOrdinary: AddOrdinaryEvent = (index, time, process, isCall, f, key, value, node) => {
+    // The first events take the long way, which determines how the file is numbered and estimates its length.
+    if (!isSampled || problem || !order.isNext(index)) return false;
+    const at = node === undefined ? -1 : builder.nodes.indexOf(node);
+    const name = builder.names.indexOf(f);
+    const code = builder.encoder.encode(value);
+    const rejection = isCall
+      ? builder.callOf(
+          index,
+          time,
+          process,
+          name,
+          key === undefined ? -1 : builder.keys.indexOf(key),
+          code,
+          at,
+        )
+      : builder.endOf(index, time, process, name, OK, code, -1, at, key);
+    if (rejection === undefined) order.advance({ index, time, process, isCall });
+    return rejection === undefined;
+  };
+  const visit: VisitEvent = (event, progress) => {
     const time = table.clock.read(event.time);
     const index = order.place(event, time);
     if (index === undefined) return (isInOrder = false);
@@ -58,8 +86,10 @@ function inOrderOfFile(events: EventFile, options: FormatOptions): ReadHistory |
       problem = error;
     }
     if (builder.hasSample) builder.expectMore(progress.scale);
+    isSampled ||= builder.hasSample;
     return true;
-  }, builder.encoder);
+  };
+  const torn = events.each(visit, builder.encoder, options.onEvent ? undefined : addOrdinary);
   if (!isInOrder || order.isDoubtful || order.late.wereWrittenWithReturns || (problem && !hasCall))
     return undefined;
   if (problem) throw problem;
@@ -191,9 +221,19 @@ class FileOrder extends LineOrder {
       return isIndex(index) ? index : Math.max(0, this.#last);
     }
     if (!isLater) return undefined;
-    this.#last = index;
     const moment = { index, time: logged ?? time, process, isCall: type === 'invoke' };
-    this.late.add(moment);
+    this.advance(moment);
     return this.#isNumbered || this.add(moment) ? index : undefined;
+  }
+
+  /** Returns whether the file's events carry their own indexes, and the next event may have this one. */
+  isNext(index: number): boolean {
+    return this.#isNumbered === true && index > this.#last && isIndex(index);
+  }
+
+  /** Records an event of a client that is in order. */
+  advance(moment: Moment & { readonly index: number }): void {
+    this.#last = moment.index;
+    this.late.add(moment);
   }
 }

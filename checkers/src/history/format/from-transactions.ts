@@ -68,13 +68,21 @@ export function exactNumber(digits: string | bigint): number | string {
  */
 function packed(steps: readonly Step[], encoder: ValueEncoder): Encoded {
   const { lists } = encoder;
-  const add = (value: unknown): void => {
-    if (!Array.isArray(value)) return lists.add(encoder.encode(value));
-    const list = lists.open();
-    value.forEach(add);
-    lists.close(list, value.length);
-  };
   lists.begin();
-  steps.forEach(add);
+  addElements(steps, encoder);
   return new Encoded(lists.end(steps.length));
+}
+
+function addElements(elements: readonly unknown[], encoder: ValueEncoder): void {
+  const { lists } = encoder;
+  for (let i = 0; i < elements.length; i++) {
+    const element = elements[i];
+    if (!Array.isArray(element)) {
+      lists.add(encoder.encode(element));
+      continue;
+    }
+    const list = lists.open();
+    addElements(element, encoder);
+    lists.close(list, element.length);
+  }
 }

@@ -1,10 +1,10 @@
 import { printJson } from '../../exact-json.ts';
 import type { HistoryEvent, Mark, Operations } from '../../history.ts';
 import { Encoded, type ValueEncoder } from '../values.ts';
-import { isNemesis, type Clients } from './clients.ts';
+import { isNemesis, isNumber, type Clients } from './clients.ts';
 import type { FileFormat, ReadHistory, RecordedForms } from './file-format.ts';
 import { fromEvents } from './from-events.ts';
-import type { RecordedEvent, Translator, VisitEvent } from './recorded-event.ts';
+import type { AddOrdinaryEvent, RecordedEvent, Translator, VisitEvent } from './recorded-event.ts';
 import { markOf, textOf } from './jepsen-translator.ts';
 import { LineScanner } from './line-scanner.ts';
 import type { Torn } from './lines.ts';
@@ -39,7 +39,7 @@ export const jsonl: FileFormat = {
     const forms = new Map<number, RecordedForms>();
     const read = fromEvents(
       {
-        each: (visit, encoder) => eachEvent(source, options.file, visit, encoder),
+        each: (visit, encoder, addOrdinary) => eachEvent(source, options.file, visit, encoder, addOrdinary),
         translator: (clients) => {
           // The events are translated a second time if they turn out to be out of order.
           forms.clear();
@@ -80,6 +80,7 @@ function eachEvent(
   file: string,
   visit: VisitEvent,
   encoder?: ValueEncoder,
+  addOrdinary?: AddOrdinaryEvent,
 ): Torn | undefined {
   const lines = new LineScanner(source, file, 'json', SCANNED, encoder);
   /** Whether the file's events carry their own indexes, as determined from the first event. */
@@ -87,10 +88,31 @@ function eachEvent(
   return lines.eachLine(
     () => {
       if (!lines.scan() && !lines.parse(EVENT)) return true;
+      if (addOrdinary && isAddedAsOrdinary(lines, addOrdinary)) return true;
       isNumbered ??= lines.values[0] !== undefined;
       return visit(eventOf(lines, isNumbered), lines);
     },
     ({ expected }) => expected === 'JSON',
+  );
+}
+
+/** Passes the current line to `add` if it is an ordinary event, and returns whether it was added. */
+function isAddedAsOrdinary({ values, otherFields }: LineScanner, add: AddOrdinaryEvent): boolean {
+  const { 0: index, 1: time, 2: process, 3: type, 4: f, 5: key, 6: value, 7: node } = values;
+  return (
+    otherFields.length === 0 &&
+    values[8] === undefined &&
+    values[9] === undefined &&
+    values[10] === undefined &&
+    typeof index === 'number' &&
+    typeof time === 'number' &&
+    Number.isFinite(time) &&
+    isNumber(process) &&
+    (type === 'invoke' || type === 'ok') &&
+    typeof f === 'string' &&
+    (typeof key === 'string' || typeof key === 'number' || key === undefined) &&
+    (typeof node === 'string' || node === undefined) &&
+    add(index, time, process, type === 'invoke', f, key, value, node)
   );
 }
 

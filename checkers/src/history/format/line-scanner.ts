@@ -42,6 +42,9 @@ export class LineScanner {
   readonly #fields: readonly string[];
   readonly #isJson: boolean;
   readonly #words: Words;
+  readonly #labels = new Labels();
+  /** The name of the most recent field that the caller did not request. */
+  #otherName = '';
   readonly #encoder: ValueEncoder | undefined;
   readonly #f: number;
   readonly #stepsField: number;
@@ -169,6 +172,7 @@ export class LineScanner {
     const bytes = this.#bytes;
     const view = this.#view;
     const words = this.#words;
+    const labels = this.#labels;
     const values = this.values;
     const isJson = this.#isJson;
     for (let i = 0; i < values.length; i++) values[i] = undefined;
@@ -178,27 +182,57 @@ export class LineScanner {
     if (!isJson && bytes[at] === HASH && isLowerCase(bytes[at + 1])) while (IN_KEYWORD[bytes[++at]] === 1);
     if (bytes[at] !== OPEN_MAP) return false;
     this.column = at - this.#start + 1;
-    for (at = afterSpaces(bytes, at + 1); ;) {
-      if (bytes[at] !== (isJson ? QUOTE : COLON)) return false;
-      const word = words.find(bytes, view, at);
-      if (word < 0) return false;
-      const field = words.fields[word];
-      at = this.#afterName(at + words.lengths[word]);
-      if (at < 0) return false;
+    for (;;) {
+      const label = labels.find(view, at);
+      const field = label < 0 ? this.#label(at) : labels.fieldOf(label);
+      if (field < 0) return false;
+      at = label < 0 ? this.#at : at + labels.lengthOf(label);
+      let first = bytes[at];
+      while (first === SPACE) first = bytes[++at];
       if (field < values.length) {
-        const value = isDigit(bytes[at]) ? this.#number(at) : this.#value(at, field);
-        if (value === undefined || values[field] !== undefined) return false;
+        let value: unknown;
+        if (first === QUOTE) {
+          const word = words.findString(bytes, view, at);
+          if (word < 0) return false;
+          value = words.texts[word];
+          at += words.lengths[word];
+        } else {
+          value = isDigit(first) ? this.#number(at) : this.#value(at, field);
+          if (value === undefined) return false;
+          at = this.#at;
+        }
+        if (values[field] !== undefined) return false;
         values[field] = value;
       } else {
-        this.otherFields = [...this.otherFields, words.texts[word]];
+        this.otherFields = [...this.otherFields, this.#otherName];
         if (!this.#skip(at, 1)) return false;
+        at = this.#at;
       }
-      if (this.#closes(CLOSE_MAP)) break;
-      at = this.#afterSeparator();
-      if (at < 0) return false;
+      if (bytes[at] === COMMA) continue;
+      if (isJson) at = afterSpaces(bytes, at);
+      if (bytes[at] === CLOSE_MAP) break;
+      if (bytes[at] !== COMMA && bytes[at] !== SPACE) return false;
     }
-    at = this.#at + 1;
+    at++;
     return this.#endsAt(inList && bytes[at] === COMMA ? at + 1 : at);
+  }
+
+  /**
+   * Reads the label that begins with the brace or separator at `start`, and remembers it. Returns the number of its
+   * field, or −1 if the line needs the general parser.
+   */
+  #label(start: number): number {
+    const bytes = this.#bytes;
+    const words = this.#words;
+    const name = afterSpaces(bytes, start + 1);
+    const word = bytes[name] === (this.#isJson ? QUOTE : COLON) ? words.find(bytes, this.#view, name) : -1;
+    if (word < 0 || (this.#at = this.#afterName(name + words.lengths[word])) < 0) return -1;
+    const field = words.fields[word];
+    if (field === this.values.length) this.#otherName = words.texts[word];
+    // A keyword that is not followed by a space could be the beginning of a longer one.
+    else if (this.#isJson || bytes[this.#at - 1] === SPACE)
+      this.#labels.add(this.#view, start, this.#at, field);
+    return field;
   }
 
   /**
@@ -216,6 +250,30 @@ export class LineScanner {
     }
     this.column = first - this.#start + 1;
     return this.#columns(first, fields) ? this.#textBefore(first) : undefined;
+  }
+
+  /**
+   * Like `scan`, but for a line that consists of one character followed by `template`, in which each `#` stands for a
+   * natural number. The numbers are stored in {@link LineScanner.values}. Returns the code of the first character, or −1
+   * if the line needs the general parser.
+   */
+  scanNumbers(template: string): number {
+    const bytes = this.#bytes;
+    let at = this.#start + 1;
+    if (bytes[this.#start] === NEWLINE) return -1;
+    for (let i = 0, field = 0; i < template.length; i++) {
+      const expected = template.charCodeAt(i);
+      if (expected !== HASH) {
+        if (bytes[at++] !== expected) return -1;
+        continue;
+      }
+      const first = at;
+      let number = 0;
+      for (let byte = bytes[at]; isDigit(byte); byte = bytes[++at]) number = number * 10 + (byte - ZERO);
+      if (at === first || at - first > EXACT_DIGITS) return -1;
+      this.values[field++] = number;
+    }
+    return this.#endsAt(at) ? bytes[this.#start] : -1;
   }
 
   /**
@@ -458,25 +516,77 @@ export class LineScanner {
 }
 
 /**
+ * A cache of the labels in a file. A label is the text between two values of a record, such as `,"time":` or
+ * `, :time `. Its first byte is the opening brace or a separator. The caller examines that byte, so the cache ignores it.
+ *
+ * The next four bytes select a slot, which the first label to use it keeps permanently. Those bytes and the last four
+ * or eight cover the whole label, so two comparisons recognize it.
+ */
+class Labels {
+  /** Each slot has four entries: the first four bytes, the length, the field, and the last four bytes. */
+  readonly #slots = new Int32Array(4 * SLOTS);
+  /** The last eight bytes of each long label. ASCII text is never zero or NaN, so equal numbers mean equal bytes. */
+  readonly #ends = new Float64Array(SLOTS);
+
+  /** Returns the slot of the label that begins at an offset, or −1 if that label is not in the cache. */
+  find(view: DataView, at: number): number {
+    const head = view.getInt32(at + 1, true);
+    const slot = slotOf(head);
+    const slots = this.#slots;
+    const length = slots[4 * slot + 1];
+    if (slots[4 * slot] !== head || length === 0) return -1;
+    const isSame =
+      length > 9
+        ? view.getFloat64(at + length - 8, true) === this.#ends[slot]
+        : view.getInt32(at + length - 4, true) === slots[4 * slot + 3];
+    return isSame ? slot : -1;
+  }
+
+  lengthOf(slot: number): number {
+    return this.#slots[4 * slot + 1];
+  }
+
+  fieldOf(slot: number): number {
+    return this.#slots[4 * slot + 2];
+  }
+
+  /** Remembers the label between two offsets, if it has 5 to 13 bytes and its slot is free. */
+  add(view: DataView, from: number, to: number, field: number): void {
+    const head = view.getInt32(from + 1, true);
+    const slot = slotOf(head);
+    const length = to - from;
+    if (length < 5 || length > 13 || this.lengthOf(slot) > 0) return;
+    this.#slots.set([head, length, field, view.getInt32(to - 4, true)], 4 * slot);
+    if (length > 9) this.#ends[slot] = view.getFloat64(to - 8, true);
+  }
+}
+
+/**
  * A cache of the strings and keywords ("words") in a file, most of which repeat from line to line.
  *
  * The cache has fast slots and ordinary slots. A word's first four bytes select a fast slot, and the first short word
  * to use that slot keeps it permanently. The word is stored with its terminating byte, so three 32-bit comparisons are
  * enough to recognize it. All other words share the ordinary slots, which are selected by a hash of the whole word.
+ *
+ * A string of up to seven characters fits into two integers together with its closing quote. The short slots hold such
+ * strings, and are selected by those integers. They help with keys, which tend to begin with the same characters.
  */
 class Words {
   /**
    * These arrays describe the word (a string or keyword) in each cache slot. They hold its text, its length in the file
    * and, if it names a requested field, the index of that field.
    */
-  readonly texts: string[] = Array.from({ length: 2 * SLOTS }, () => '');
-  readonly lengths = new Int32Array(2 * SLOTS);
-  readonly fields = new Uint8Array(2 * SLOTS);
+  // oxlint-disable-next-line unicorn/no-new-array -- `Array.from` would take longer than reading a short file.
+  readonly texts: string[] = new Array<string>(3 * SLOTS).fill('');
+  readonly lengths = new Int32Array(3 * SLOTS);
+  readonly fields = new Uint8Array(3 * SLOTS);
   /**
    * The bytes of the short strings in the cache, for fast comparison. Each slot holds three 32-bit integers of text,
    * each followed by a mask of the bytes that matter. An empty slot matches no string.
    */
   readonly #patterns = new Int32Array(6 * SLOTS).fill(-1);
+  /** The two integers of each short slot. Its closing quote keeps a string from matching an empty slot. */
+  readonly #short = new Int32Array(2 * SLOTS);
   readonly #names: readonly string[];
 
   constructor(names: readonly string[]) {
@@ -488,6 +598,46 @@ class Words {
    * contains characters that the scanner does not handle.
    */
   find(bytes: Uint8Array, view: DataView, at: number): number {
+    if (bytes[at] === QUOTE) return this.findString(bytes, view, at);
+    return this.#findAny(bytes, view, at);
+  }
+
+  /** Like {@link Words.find}, for a caller that has already seen the opening quote. */
+  findString(bytes: Uint8Array, view: DataView, at: number): number {
+    let first = view.getInt32(at + 1, true);
+    let second = 0;
+    let mask = maskUpToQuote(first);
+    if (mask !== 0) first &= mask;
+    else {
+      second = view.getInt32(at + 5, true);
+      mask = maskUpToQuote(second);
+      if (mask === 0) return this.#findAny(bytes, view, at);
+      second &= mask;
+    }
+    const slot = slotOf(first ^ Math.imul(second, 0x9e3779b1));
+    const short = this.#short;
+    if (short[2 * slot] === first && short[2 * slot + 1] === second) return SHORT + slot;
+    return this.#readShort(bytes, view, at, slot, first, second);
+  }
+
+  #readShort(
+    bytes: Uint8Array,
+    view: DataView,
+    at: number,
+    slot: number,
+    first: number,
+    second: number,
+  ): number {
+    const word = this.#findAny(bytes, view, at);
+    if (word < 0 || this.lengths[SHORT + slot] > 0) return word;
+    this.#short.set([first, second], 2 * slot);
+    this.texts[SHORT + slot] = interned(this.texts[word]);
+    this.lengths[SHORT + slot] = this.lengths[word];
+    this.fields[SHORT + slot] = this.fields[word];
+    return word;
+  }
+
+  #findAny(bytes: Uint8Array, view: DataView, at: number): number {
     const slot = slotOf(view.getInt32(at, true));
     return this.#matches(slot, view, at) ? slot : this.#read(bytes, view, at, slot);
   }
@@ -515,8 +665,7 @@ class Words {
     if (this.lengths[slot] === length && isAt(this.texts[slot], bytes, at + 1, end)) return slot;
     const text = ascii(bytes, at + 1, end);
     const field = this.#names.indexOf(text);
-    // Intern the string by using it as a property name, because V8 can then compare it by address.
-    this.texts[slot] = isFirst ? Object.keys({ [text]: 0 })[0] : text;
+    this.texts[slot] = isFirst ? interned(text) : text;
     this.lengths[slot] = length;
     this.fields[slot] = field < 0 ? this.#names.length : field;
     for (let i = 0; isFirst && i < 3; i++) {
@@ -528,6 +677,17 @@ class Words {
   }
 }
 
+/** Returns a mask for the bytes up to and including the first quote among four, or 0 if there is no quote. */
+function maskUpToQuote(four: number): number {
+  // The exclusive or turns a quote into zero, and subtracting one from zero sets the highest bit of that byte.
+  const other = four ^ 0x22222222;
+  const quotes = ((other - 0x01010101) | 0) & ~other & 0x80808080;
+  return quotes === 0 ? 0 : quotes ^ ((quotes - 1) | 0);
+}
+
+/** Interns a string by using it as a property name, because V8 can then compare it by address. */
+const interned = (text: string): string => Object.keys({ [text]: 0 })[0];
+
 function isAt(text: string, bytes: Uint8Array, from: number, to: number): boolean {
   if (text.length !== to - from) return false;
   for (let at = from; at < to; at++) if (text.charCodeAt(at - from) !== bytes[at]) return false;
@@ -535,6 +695,8 @@ function isAt(text: string, bytes: Uint8Array, from: number, to: number): boolea
 }
 
 const SLOTS = 4096;
+/** The number of the first short slot in {@link Words}. */
+const SHORT = 2 * SLOTS;
 const slotOf = (hash: number): number => Math.imul(hash, 0x1132d8fb) >>> 20;
 
 function ascii(bytes: Uint8Array, from: number, to: number): string {

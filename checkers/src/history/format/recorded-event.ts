@@ -1,4 +1,4 @@
-import type { HistoryEvent, Mark } from '../../history.ts';
+import type { HistoryEvent, Key, Mark } from '../../history.ts';
 import type { Position } from './malformed.ts';
 
 /** An event as recorded in a file, together with its position there. Any field may be missing or invalid. */
@@ -29,6 +29,23 @@ export interface RecordedEvent extends Position {
  * by the size of the part read so far.
  */
 export type VisitEvent = (event: RecordedEvent, progress: { readonly scale: number }) => boolean;
+
+/**
+ * A shortcut for the events that make up nearly all of a long history, which saves creating two objects for each. Such
+ * an event is a call or a successful completion by a numbered client. It has an index, a time in nanoseconds, no other
+ * fields than these arguments, and needs no translation. If the shortcut returns `false`, it has not added the event,
+ * and the caller must pass it to {@link VisitEvent}.
+ */
+export type AddOrdinaryEvent = (
+  index: number,
+  time: number,
+  process: number,
+  isCall: boolean,
+  f: string,
+  key: Key | undefined,
+  value: unknown,
+  node: string | undefined,
+) => boolean;
 
 /** Converts the raw events of a file format into history events and annotations. */
 export interface Translator {

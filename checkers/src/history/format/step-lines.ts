@@ -1,5 +1,6 @@
+import { indexesBy } from '../../tools/groups.ts';
 import type { FileFormat, FormatOptions, ReadHistory } from './file-format.ts';
-import { exactNumber, fromTransactionsOnZeros, type RecordedTransaction } from './from-transactions.ts';
+import { exactNumber, fromTransactions, type RecordedTransaction, type Step } from './from-transactions.ts';
 import { LineScanner } from './line-scanner.ts';
 import type { Source } from './source.ts';
 
@@ -39,36 +40,100 @@ function readSteps(source: Source, format: typeof PLUME, options: FormatOptions)
       return found;
     });
   };
-  const transactions = new Map<string, RecordedTransaction>();
+  const steps = new Steps();
   let [sessions, rules] = [0, 0];
   const torn = lines.eachLine(
     () => {
+      const first = lines.scanNumbers(format.template);
+      if (first === R || first === W) {
+        const numbers = lines.values as readonly number[];
+        steps.continueIn(numbers[2] ?? sessions, numbers[3] ?? rules, lines.line);
+        return steps.add(first === W, numbers[0], numbers[1]);
+      }
       const text = lines.text();
       if (text.trim() === '') return;
       const [f, , key, , value, , session = sessions, , transaction = rules] = parse(text);
       if (f === '-') rules++;
       else if (f === '=') sessions++;
       else {
-        const id = `${Number(session)} ${Number(transaction)}`;
-        if (!transactions.has(id))
-          transactions.set(id, { line: lines.line, session: Number(session), outcome: 'ok', steps: [] });
-        transactions.get(id)?.steps.push([f === 'w' ? 'w' : 'r', exactNumber(key), exactNumber(value)]);
+        steps.continueIn(Number(session), Number(transaction), lines.line);
+        steps.add(f === 'w', exactNumber(key), exactNumber(value));
       }
     },
     () => lines.line > 1,
   );
-  return fromTransactionsOnZeros([...transactions.values()], torn, options);
+  return fromTransactions((visit) => (steps.eachTransaction(visit), torn), options);
+}
+
+const [R, W] = [0x72, 0x77];
+
+/**
+ * Collects the steps of a file, and groups them into transactions, whose steps need not be on consecutive lines. It keeps
+ * them in flat arrays, because the garbage collector would spend more time on an object for each step than the checker.
+ */
+class Steps {
+  readonly #isWrite: boolean[] = [];
+  readonly #key: unknown[] = [];
+  readonly #value: unknown[] = [];
+  /** The transaction of each step. Transactions are numbered in the order in which they first appear. */
+  readonly #transaction: number[] = [];
+  /** For each transaction, its first line and its session. */
+  readonly #line: number[] = [];
+  readonly #session: number[] = [];
+  /** Maps a session and the name that the file gives to a transaction to the number of that transaction. */
+  readonly #numbers = new Map<number, Map<number, number>>();
+  readonly #keysWithZero = new Set<unknown>();
+  #current = -1;
+  #currentName = -1;
+
+  /** Selects the transaction to which the following steps belong. */
+  continueIn(session: number, name: number, line: number): void {
+    if (name === this.#currentName && session === this.#session[this.#current]) return;
+    let numbers = this.#numbers.get(session);
+    if (!numbers) this.#numbers.set(session, (numbers = new Map()));
+    this.#currentName = name;
+    this.#current = numbers.get(name) ?? this.#line.length;
+    if (this.#current < this.#line.length) return;
+    numbers.set(name, this.#current);
+    this.#line.push(line);
+    this.#session.push(session);
+  }
+
+  add(isWrite: boolean, key: unknown, value: unknown): void {
+    this.#isWrite.push(isWrite);
+    this.#key.push(key);
+    this.#value.push(value);
+    this.#transaction.push(this.#current);
+    if (isWrite && value === 0) this.#keysWithZero.add(key);
+  }
+
+  /** Visits the transactions. A read of 0 counts as a read of the initial value, unless 0 was written to that key. */
+  eachTransaction(visit: (transaction: RecordedTransaction) => void): void {
+    const { start, members } = indexesBy(this.#transaction, this.#line.length);
+    for (let t = 0; t < this.#line.length; t++) {
+      const steps: Step[] = [];
+      for (let i = start[t]; i < start[t + 1]; i++) {
+        const key = this.#key[members[i]];
+        const value = this.#value[members[i]];
+        const isInitial = value === 0 && !this.#keysWithZero.has(key);
+        steps.push([this.#isWrite[members[i]] ? 'w' : 'r', key, isInitial ? null : value]);
+      }
+      visit({ line: this.#line[t], session: this.#session[t], outcome: 'ok', steps });
+    }
+  }
 }
 
 /**
  * The syntax of a line that describes one read or write, as a sequence of patterns. The patterns are matched one at a
- * time, so that an error can point to the exact column.
+ * time, so that an error can point to the exact column. The template describes the usual lines to the faster scanner.
  */
 const PLUME = {
   expected: 'r(key,value,session,transaction) or w(…)',
+  template: '(#,#,#,#)',
   parts: [/[rw]/y, /\(/y, /\d+/y, /,/y, /\d+/y, /,/y, /\d+/y, /,/y, /\d+/y, /\)/y, /$/y],
 };
 const AWDIT = {
   expected: '"r key value", "w key value", ----- or =====',
+  template: ' # #',
   parts: [/[rw]/y, / /y, /\d+/y, / /y, /\d+/y, /$/y],
 };
