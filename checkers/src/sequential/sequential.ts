@@ -15,6 +15,7 @@ import { describeAll } from '../transactions/anomaly-phrases.ts';
 import { extentOfExamples } from '../extent.ts';
 import { mayHaveOpenReads } from '../sources/judge-sources.ts';
 import { bySources } from './by-sources.ts';
+import { greedyOrder } from './greedy-order.ts';
 import { searchFrontiers, withoutInterleaving } from './frontiers.ts';
 import { OF_SESSIONS } from '../transactions/supported-steps.ts';
 import { phrase, explained, withMentions } from '../phrase.ts';
@@ -24,7 +25,8 @@ import { phrase, explained, withMentions } from '../phrase.ts';
  * operations must respect the order of each process and explain every read. Unlike linearizability, this ignores real
  * time. It is also not a local property, so all keys must be checked together.
  *
- * Sequential consistency is equivalent to strong session serializability of single-step transactions, which
+ * {@link greedyOrder} is tried first, and proves most histories whose only flaw is stale reads. In general,
+ * sequential consistency is equivalent to strong session serializability of single-step transactions, which
  * {@link checkRwRegister} decides by finding an order or a counterexample. Histories with deletes, repeated values or
  * rejected compare-and-sets are handled by {@link bySources}. If these give up, {@link searchFrontiers} takes over. The
  * problem is NP-complete.
@@ -49,6 +51,12 @@ export function checkSequential(
   recorded: Transactions,
   context?: CheckContext,
 ): Verdict & { readonly order?: readonly number[] } {
+  const greedy = greedyOrder(recorded);
+  if (greedy)
+    return {
+      ...verdictFrom('sequential', { facts: factsOf(recorded, 'version order') }),
+      order: Array.from(greedy, (t) => recorded.operation[t]),
+    };
   const areLists = hasLists(recorded);
   // Reserve half of the time for the fallback search through all interleavings.
   const first =
@@ -75,14 +83,14 @@ export function checkSequential(
       reason,
       extents: extents.map((each) => ({ ...each, of: 'operations' })),
       ...(valid === false && extentsOfSessions(recorded, context)),
-      facts: {
-        operations: recorded.length,
-        processes: recorded.processes.length,
-        algorithm: isDecided ? 'version order' : 'frontiers: no version order was found',
-      },
+      facts: factsOf(recorded, isDecided ? 'version order' : 'frontiers: no version order was found'),
     }),
     ...(order && { order }),
   };
+}
+
+function factsOf({ length, processes }: Transactions, algorithm: string): Verdict['facts'] {
+  return { operations: length, processes: processes.length, algorithm };
 }
 
 /** An explanation describes its operations individually only if there are at most this many. */
