@@ -63,12 +63,16 @@ function whyUnsupported(operations: readonly string[], checker: CheckerDescripti
  * failed, because they had no effect.
  */
 export function unsupportedOperations(history: History, checker: CheckerDescription): readonly string[] {
-  const unknown = new Set([...history.names.keys()].filter((f) => !isKnown(checker, history, f)));
-  if (unknown.size === 0) return [];
-  const used = new Set<number>();
-  for (let id = 0; id < history.length; id++)
-    if (history.outcome[id] !== FAIL && unknown.has(history.f[id])) used.add(history.f[id]);
-  return [...used].map((f) => history.names[f]);
+  const { names, f, outcome, length } = history;
+  const isSought = names.map((_, name) => !isKnown(checker, history, name));
+  const sought = isSought.filter(Boolean).length;
+  const used: string[] = [];
+  for (let id = 0; id < length && used.length < sought; id++) {
+    if (!isSought[f[id]] || outcome[id] === FAIL) continue;
+    isSought[f[id]] = false;
+    used.push(names[f[id]]);
+  }
+  return used;
 }
 
 function isKnown({ operations, takesSteps }: CheckerDescription, history: History, f: number): boolean {

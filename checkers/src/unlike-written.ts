@@ -4,8 +4,9 @@ import { print } from './linearizable/models/print.ts';
 import type { CheckerDescription, MalformedOperation, StoredValue } from './checker-description.ts';
 import { FORM_DEPTH, isMissing, isStatus, LIST, meansNothing, SUCCESS, TRANSACTION } from './forms.ts';
 import { OK } from './history/outcome-codes.ts';
+import { FIRST_LIST } from './history/packed-lists.ts';
 import { dataOf, historyWith } from './history/table.ts';
-import { canonical, decode, NULL } from './history/values.ts';
+import { canonical, decode, FALSE, FIRST_PAIR, NOTHING, NULL } from './history/values.ts';
 
 const WRITES = new Set(['add', 'append', 'a', 'broadcast', 'write', 'put', 'enqueue', 'push', 'insert', 'w']);
 const READS = new Set(['read', 'get', 'dequeue', 'pop', 'take', 'drain', 'receive', 'r']);
@@ -36,7 +37,11 @@ export function* unlikeWritten(
   let example: unknown = null;
   const statuses = new Set<unknown>();
   let hasAdds = false;
-  for (let id = 0; id < history.length; id++)
+  const examined = new Uint8Array(history.names.length * SHAPES_PER_NAME);
+  for (let id = 0; id < history.length; id++) {
+    const shape = shapeOf(history, id);
+    if (shape >= 0 && examined[shape] === 1) continue;
+    if (shape >= 0 && !skipped.has(id)) examined[shape] = 1;
     for (const [role, value = null] of valuesIn(id)) {
       if (role !== 'written' && role !== 'added') continue;
       hasAdds ||= role === 'added';
@@ -44,6 +49,7 @@ export function* unlikeWritten(
       example ??= value;
       if (isStatus(value)) statuses.add(value);
     }
+  }
   const expected = stored.isEmpty
     ? 'a value instead of a status'
     : `a result of the same form as the written values, such as ${print(example)}`;
@@ -58,10 +64,43 @@ export function* unlikeWritten(
     if (isMissing(value) || isInitial(value)) return true;
     return hasAdds && LIST.matches(value) ? (value as readonly unknown[]).every(isAlike) : isAlike(value);
   };
+  const accepted = new Uint8Array(examined.length);
   for (let id = 0; id < history.length; id++) {
-    const unlike = history.outcome[id] === OK && valuesIn(id).find((each) => !isExpected(each));
+    const shape = shapeOf(history, id);
+    if (history.outcome[id] !== OK || (shape >= 0 && accepted[shape] === 1)) continue;
+    const values = valuesIn(id);
+    const unlike = values.find((each) => !isExpected(each));
     if (unlike) yield { id, at: 'return', expected, found: unlike[1], isUnlikeWritten: true };
+    // The initial value is accepted whatever its form, so it says nothing about other operations.
+    else if (
+      shape >= 0 &&
+      !skipped.has(id) &&
+      values.every(([, value]) => isMissing(value) || !isInitial(value))
+    )
+      accepted[shape] = 1;
   }
+}
+
+/** The number of results of {@link classOf}. */
+const CLASSES = 6;
+const SHAPES_PER_NAME = 3 * CLASSES * CLASSES;
+
+/**
+ * Returns the same number for operations that differ only in their keys and in the integers that they contain, or −1 if
+ * an operation has other values. The values of such operations have the same forms, so it is enough to examine one.
+ */
+function shapeOf({ f, outcome, input, output }: History, id: number): number {
+  const given = classOf(input[id]);
+  const returned = classOf(output[id]);
+  if (given < 0 || returned < 0) return -1;
+  return f[id] * SHAPES_PER_NAME + (outcome[id] * CLASSES + given) * CLASSES + returned;
+}
+
+/** Tells apart no value, an integer, null, true, false and a pair of integers. Returns −1 for any other code. */
+function classOf(code: number): number {
+  if (code < NULL) return code === NOTHING ? 0 : 1;
+  if (code <= FALSE) return 2 + code - NULL;
+  return code >= FIRST_PAIR && code < FIRST_LIST ? 5 : -1;
 }
 
 /**
@@ -87,10 +126,13 @@ export function withNullForNothing(history: History): History {
  * `false` as a value. The search runs in linear time.
  */
 export function answeredWithFalse(history: History, names: readonly string[]): Operation | undefined {
-  const { f, input, output, outcome, values } = history;
+  const { f, input, output, outcome } = history;
   const isNamed = history.names.map((name) => names.includes(name));
-  const findFalse = (column: Int32Array): number =>
-    f.findIndex((name, id) => isNamed[name] && outcome[id] === OK && decode(column[id], values) === false);
+  const findFalse = (column: Int32Array): number => {
+    let id = column.indexOf(FALSE);
+    while (id >= 0 && !(isNamed[f[id]] && outcome[id] === OK)) id = column.indexOf(FALSE, id + 1);
+    return id;
+  };
   const id = findFalse(output);
   return id < 0 || findFalse(input) >= 0 ? undefined : history.operation(id);
 }
@@ -102,16 +144,18 @@ export function answeredWithFalse(history: History, names: readonly string[]): O
  */
 export function readWithInput(history: History): MalformedOperation | undefined {
   const read = history.names.indexOf('read');
-  const id = history.f.findIndex((f, row) => {
-    if (f !== read || history.outcome[row] !== OK) return false;
+  const hasInput = (row: number): boolean => {
     const input = decode(history.input[row], history.values);
     return (
       typeof input === 'object' &&
       input !== null &&
       canonical(input) !== canonical(history.operation(row).output)
     );
-  });
-  if (id < 0) return undefined;
+  };
+  const { f, outcome, input, length } = history;
+  let id = 0;
+  while (id < length && !(input[id] > FALSE && f[id] === read && outcome[id] === OK && hasInput(id))) id++;
+  if (id === length) return undefined;
   return { id, at: 'call', expected: 'a read without input', found: history.operation(id).input };
 }
 

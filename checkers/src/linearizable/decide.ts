@@ -1,12 +1,12 @@
 import type { History, Operations } from '../history.ts';
 import type { KnownModel, Model } from '../model.ts';
 import { behaviourOf, withoutOwnEquality } from './models/named.ts';
-import { anyHistory, historyWith, rowsByKey, select } from '../history/table.ts';
+import { anyHistory, gather, rowsByKey, select, selectKeys } from '../history/table.ts';
 import { groupBy } from '../tools/groups.ts';
 import { Budget, type Limits, tooLarge } from '../tools/budget.ts';
 import { judge } from './judge.ts';
 import type { Evidence } from './judgement.ts';
-import { registerSteps } from './register/steps.ts';
+import { registerSteps, type RegisterColumns } from './register/steps.ts';
 import { VIOLATED, UNDECIDED, zones, type Zones } from './register/zones.ts';
 import { isLinearization } from './witness.ts';
 
@@ -28,12 +28,13 @@ const ZONES = 'zones (every value is written once)';
 /** The memory that the {@link zones} algorithm needs per operation, in bytes. */
 const BYTES_PER_OPERATION = 100;
 /**
- * The maximum number of operations in a history that is checked in one piece. A longer history is split into about
- * {@link PARTS} batches, each of which costs a pass over the keys. Splitting a shorter history would save no memory,
- * because V8 frees the arrays only after tens of megabytes have accumulated.
+ * The maximum number of operations in a history that is checked in one piece, which takes half as long as checking it in
+ * batches. To save memory, a longer history is split into at most about {@link PARTS} batches of keys, each of which
+ * costs a pass over the column of keys. A batch may always have {@link PART_ROWS} operations.
  */
-const WHOLE_ROWS_MAX = 2 ** 19;
-const PARTS = 128;
+const WHOLE_ROWS_MAX = 2 ** 21;
+const PARTS = 64;
+const PART_ROWS = 2 ** 18;
 const WITNESS = 'the order reported by the system';
 
 type RegisterActions = NonNullable<KnownModel<Operations, unknown>['register']>;
@@ -68,6 +69,16 @@ export function* decide<Ops extends Operations, State>(
       rows,
     );
   }
+}
+
+/**
+ * Returns the part of a register history that may not be linearizable, which consists of all keys that the zones
+ * algorithm does not prove linearizable. It takes linear time.
+ */
+export function doubtfulKeys(history: History, actions: RegisterActions, context: Limits): History {
+  const proven = new Set<number>();
+  for (const { key, valid } of byZones(history, actions, null, context)) if (valid === true) proven.add(key);
+  return selectKeys(history, (key) => !proven.has(key));
 }
 
 /**
@@ -107,8 +118,10 @@ function* byZones(
   context: Limits,
 ): Generator<KeyDecision, ReadonlySet<number>> {
   const lengths = rowsPerKey(history);
-  const parts = history.length > WHOLE_ROWS_MAX ? PARTS : 1;
-  const most = Math.min(context.memoryBytes / BYTES_PER_OPERATION / 2, history.length / parts);
+  const most = Math.min(
+    context.memoryBytes / BYTES_PER_OPERATION / 2,
+    history.length > WHOLE_ROWS_MAX ? Math.max(PART_ROWS, history.length / PARTS) : history.length,
+  );
   // The keys are checked in batches, and only the result for the most recent batch is cached. If the caller asks for
   // the legal order or the violation of a key in another batch, that batch is checked again.
   let last: Solved | undefined;
@@ -116,9 +129,9 @@ function* byZones(
     if (last?.part === part) return last;
     last = undefined;
     const isWhole = part.from === -1 && part.length === history.length;
-    const own = isWhole ? history : historyOf(part, history);
-    const found = zones(registerSteps(own, actions, initial));
-    return (last = { part, found, rows: isWhole ? undefined : own.origin });
+    const rows = isWhole ? undefined : rowsOf(part, history.key);
+    const found = zones(registerSteps(rows ? columnsOf(part, history, rows) : history, actions, initial));
+    return (last = { part, found, rows });
   };
   const undecided = new Set<number>();
   for (const part of partsOf(lengths, most)) {
@@ -183,13 +196,34 @@ function* partsOf(lengths: Int32Array, most: number): Generator<Part> {
   }
 }
 
-function historyOf({ from, to, first, length }: Part, history: History): History {
-  const { key } = history;
+/** Returns the indexes of the operations on the keys of a batch. */
+function rowsOf({ from, to, length }: Part, key: Int32Array): Int32Array {
   const rows = new Int32Array(length);
-  for (let row = 0, i = 0; i < length; row++) if (key[row] >= from && key[row] < to) rows[i++] = row;
-  const part = select(history, rows);
-  for (let i = 0; i < length; i++) part.key[i] -= first;
-  return historyWith({ ...part, keys: history.keys.slice(first, to) });
+  for (let row = 0, i = 0; i < length; row++) {
+    rows[i] = row;
+    // This adds 1 if the key is in the batch. A branch would be slower, because the processor cannot predict it.
+    i += ((key[row] - to) & ~(key[row] - from)) >>> 31;
+  }
+  return rows;
+}
+
+/** Copies the given rows of a batch, but only from the columns that the zones algorithm reads. */
+function columnsOf({ to, first }: Part, history: History, rows: Int32Array): RegisterColumns {
+  const key = gather(history.key, rows);
+  for (let i = 0; i < key.length; i++) key[i] -= first;
+  return {
+    length: rows.length,
+    names: history.names,
+    keys: history.keys.slice(first, to),
+    values: history.values,
+    key,
+    f: gather(history.f, rows),
+    outcome: gather(history.outcome, rows),
+    call: gather(history.call, rows),
+    return: gather(history.return, rows),
+    input: gather(history.input, rows),
+    output: gather(history.output, rows),
+  };
 }
 
 /** Converts the indexes of operations in a subset of a history to their indexes in the whole history. */

@@ -29,7 +29,8 @@ export function possibleStates<Ops extends Operations, State>(
   const steps = new Map(sweep.orderOf(survivor).map((step) => [step.row, step]));
   const listed = (moment: Moment): PossibleStates => {
     const all = [...new Set(moment.configurations.flatMap(({ state }) => sweep.states.texts(state)))];
-    all.sort(new Intl.Collator('en', { numeric: true }).compare);
+    // Creating the first collator takes tens of milliseconds.
+    if (all.length > 1) all.sort(new Intl.Collator('en', { numeric: true }).compare);
     return { states: all.slice(0, LISTED_STATES), count: all.length };
   };
   let moment = moments.get(since) as Moment;

@@ -2,11 +2,13 @@ import type { Anomaly, CheckContext, Checker, Verdict } from '../checker.ts';
 import { counterBounds } from '../invariants/counter-bounds/counter-bounds.ts';
 import { extent, withExampleOfLoss, passive, type Effect } from '../extent.ts';
 import type { History, Operations } from '../history.ts';
-import { INFO } from '../history/outcome-codes.ts';
+import { INFO, OK } from '../history/outcome-codes.ts';
+import { selectKeys } from '../history/table.ts';
 import type { Model } from '../model.ts';
 import { checkReads } from '../registers/regular/check-reads.ts';
 import { setFull } from '../invariants/set-full/set-full.ts';
 import { totalQueue } from '../invariants/total-queue/total-queue.ts';
+import type { KeyDecision } from './decide.ts';
 import { appendList } from './models/append-list.ts';
 import { counter } from './models/counter.ts';
 import { lock } from './models/lock.ts';
@@ -21,7 +23,7 @@ interface Counting {
    * A linear-time checker for a weaker model, which is used to count the affected operations. The linearizability
    * search stops at the first contradiction on a key, whereas this checker examines every read or element separately.
    */
-  readonly checker?: (initial: unknown) => Checker;
+  readonly checker?: (initial: unknown, linearizableKeys: ReadonlySet<number>) => Checker;
   /**
    * Whether operations with an unknown outcome may hide lost data. If so, `checker` also runs on a valid history, to
    * estimate how much could have been lost unnoticed.
@@ -31,9 +33,18 @@ interface Counting {
   readonly unit?: 'locks';
 }
 
-const regular = (initial: unknown): Checker => ({
+/** Counts the wrong reads of registers. A linearizable key has none, so its reads only add to the total. */
+const regular = (initial: unknown, linearizableKeys: ReadonlySet<number>): Checker => ({
   name: 'regular',
-  check: (history) => checkReads('regular', history, initial, false),
+  check(history) {
+    const others = selectKeys(history, (key) => !linearizableKeys.has(key));
+    const verdict = checkReads('regular', others, initial, false);
+    const { f, outcome, length } = history;
+    const read = history.names.indexOf('read');
+    let total = 0;
+    for (let row = 0; row < length; row++) if (f[row] === read && outcome[row] === OK) total++;
+    return { ...verdict, extents: verdict.extents?.map((each) => ({ ...each, total })) };
+  },
 });
 
 /**
@@ -56,13 +67,15 @@ export function withExtents<Ops extends Operations>(
   verdict: Verdict,
   history: History,
   model: Model<Ops, unknown>,
+  decisions: readonly KeyDecision[],
   context: CheckContext,
 ): Verdict {
   const { checker, mayHideLosses, unit = 'keys' } = COUNTING.get(behaviourOf(model)) ?? {};
   if (verdict.valid !== false && !(mayHideLosses && history.outcome.includes(INFO))) return verdict;
   const { 'keys violated': violated, keys } = verdict.facts;
+  const linearizableKeys = new Set(decisions.filter(({ valid }) => valid === true).map(({ key }) => key));
   // These checkers are synchronous, so the result is never a promise.
-  const counted = checker?.(model.initial).check(history, context) as Verdict | undefined;
+  const counted = checker?.(model.initial, linearizableKeys).check(history, context) as Verdict | undefined;
   if (verdict.valid !== false) return { ...verdict, ...(counted?.unseen && { unseen: counted.unseen }) };
   return {
     ...verdict,

@@ -130,7 +130,7 @@ function check<Ops extends Operations>(
     },
     ...orders,
   };
-  return withExtents(verdict, whole, model, context);
+  return withExtents(verdict, whole, model, found, context);
 }
 
 const noOrder = (): readonly number[] => [];

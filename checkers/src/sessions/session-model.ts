@@ -46,7 +46,7 @@ export function checkSessionModel(
   model: SessionModel,
 ): Verdict {
   if (!hasCollections(history))
-    return withRealTime(history, transactionsOf(history), model, (txns) =>
+    return withRealTime(history, sharedTransactionsOf(history), model, (txns) =>
       unlessLinearizable(history, txns, context, model, model.check),
     );
   const budget = new Budget(context);
@@ -54,6 +54,20 @@ export function checkSessionModel(
     () => checkCollections(history, model, budget),
     (reached) => verdictFrom(model.name, { reason: whyUnknown(reached) }),
   );
+}
+
+/**
+ * Caches the transactions of each history, because the consistency map checks one history against several of these
+ * models in a row. The reference is weak, so that a history that is kept for other purposes does not keep them alive.
+ */
+const TRANSACTIONS = new WeakMap<History, WeakRef<Transactions>>();
+const REPLACED_READS = new WeakMap<Transactions, Partial<Record<SessionGuarantee, WrongReads>>>();
+
+/** Like {@link transactionsOf}, but shares the result among the session models. It must not be modified. */
+export function sharedTransactionsOf(history: History): Transactions {
+  let txns = TRANSACTIONS.get(history)?.deref();
+  if (!txns) TRANSACTIONS.set(history, new WeakRef((txns = transactionsOf(history))));
+  return txns;
 }
 
 function withRealTime(
@@ -65,7 +79,9 @@ function withRealTime(
   const early = futureReads(txns);
   if (early.count > 0) return unwritten(model, early, txns.length);
   const verdict = check(txns);
-  const replaced: Partial<Record<SessionGuarantee, WrongReads>> = replacedReads(txns, nodes);
+  const replaced: Partial<Record<SessionGuarantee, WrongReads>> =
+    REPLACED_READS.get(txns) ?? replacedReads(txns, nodes);
+  REPLACED_READS.set(txns, replaced);
   return withViolations(verdict, (name) =>
     model.implies(name).flatMap((guarantee) => {
       const found = replaced[guarantee];

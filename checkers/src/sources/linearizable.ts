@@ -29,7 +29,7 @@ export function unlessLinearizable(
 ): Verdict {
   if (!txns.timed || !hasFewValues(txns)) return check(txns);
   const deadline = context.now() + (context.deadline - context.now()) / 4;
-  const { valid } = linearizable(casRegister, { proof: false }).check(history, {
+  const { valid } = linearizable(casRegister, { proof: false, explained: 0 }).check(history, {
     ...context,
     deadline,
   }) as Verdict;

@@ -1,6 +1,6 @@
 import type { History, Key } from '../history.ts';
 import { INFO } from '../history/outcome-codes.ts';
-import { canonical } from '../history/values.ts';
+import { canonical, FALSE } from '../history/values.ts';
 import { stepsIn } from '../forms.ts';
 
 interface CasOperation {
@@ -21,6 +21,7 @@ interface CasOperation {
 export function confirmedCas(history: History): ReadonlySet<number> {
   const { f, outcome, names, length, process } = history;
   const isCas = names.map((name) => name === 'cas');
+  if (!isCas.includes(true)) return new Set();
   const unknown = new Set<number>();
   const processesWithLater = new Set<number>();
   for (let row = length - 1; row >= 0; row--) {
@@ -33,7 +34,11 @@ export function confirmedCas(history: History): ReadonlySet<number> {
   const operations: CasOperation[] = [];
   const writers = new Map<string, number>();
   const observed = new Set<string>();
-  for (const { id, f: name, key, input, output, outcome: result } of history) {
+  const keys = new Set(Array.from(unknown, (row) => history.key[row]));
+  for (let id = 0; id < length; id++) {
+    // An operation on another key matters only if it is a transaction, whose steps name keys of their own.
+    if (!keys.has(history.key[id]) && history.input[id] < FALSE && history.output[id] <= FALSE) continue;
+    const { f: name, key, input, output, outcome: result } = history.operation(id);
     if (result === 'fail') continue;
     const pair =
       name === 'cas' && Array.isArray(input) && output !== false ? (input as unknown[]) : undefined;

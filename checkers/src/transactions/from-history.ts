@@ -2,6 +2,7 @@ import { printJson } from '../exact-json.ts';
 import { UNKNOWN_CALL_TIME } from '../history/format/missing-calls.ts';
 import type { History, Key } from '../history.ts';
 import { FAIL, INFO, OK } from '../history/outcome-codes.ts';
+import { NEVER } from '../history/table.ts';
 import { decode, keyOf } from '../history/values.ts';
 import type { Transactions } from './columns.ts';
 import { confirmedCas } from './confirmed-cas.ts';
@@ -37,23 +38,25 @@ export function transactionsOf(history: History, contents?: Contents): Transacti
   const add = (step: MicroOperation, known: boolean): void =>
     addStep(builder, step, known, Array.isArray(step[2]) ? (contents ?? contentsOf(history)) : 'registers');
   const txns = confirmedCas(history);
-  for (const row of history) {
-    const committed = row.outcome === 'ok' || txns.has(row.id);
-    const outcome = committed ? OK : row.outcome === 'fail' ? FAIL : INFO;
-    const known = stepsOf(row.f, row.key, row.input, row.output, outcome === OK);
+  const { names, keys, values, session, call, return: returned, callTime } = history;
+  for (let id = 0; id < history.length; id++) {
+    const f = names[history.f[id]];
+    const key = history.key[id] < 0 ? undefined : keys[history.key[id]];
+    const input = decode(history.input[id], values);
+    const output = decode(history.output[id], values);
+    const outcome = history.outcome[id] === INFO && txns.has(id) ? OK : history.outcome[id];
+    const known = stepsOf(f, key, input, output, outcome === OK);
     // A failed transaction has no effect, so any unrecognized steps in it can be dropped.
-    const steps = outcome === FAIL ? known?.filter(([f]) => STEPS.includes(f)) : known;
+    const steps = outcome === FAIL ? known?.filter(([name]) => STEPS.includes(name)) : known;
     if (!steps) continue;
-    if (row.callTime === UNKNOWN_CALL_TIME) builder.begin(row.id, row.session, outcome);
-    else
-      builder.begin(row.id, row.session, outcome, row.call, row.return < Infinity ? row.return : undefined);
-    const [first, ...others] = steps;
-    if (!first && row.f === 'cas' && row.output === false)
-      builder.refuse(row.key ?? UNNAMED_KEY, (row.input as readonly unknown[])[0]);
-    else if (first && outcome === INFO && row.f === 'cas') {
-      builder.require(first[1], (row.input as readonly unknown[])[0]);
-      for (const step of others) add(step, false);
-    } else for (const step of steps) add(step, outcome === OK);
+    if (callTime[id] === UNKNOWN_CALL_TIME) builder.begin(id, session[id], outcome);
+    else builder.begin(id, session[id], outcome, call[id], returned[id] === NEVER ? undefined : returned[id]);
+    if (steps.length === 0 && f === 'cas' && output === false)
+      builder.refuse(key ?? UNNAMED_KEY, (input as readonly unknown[])[0]);
+    else if (steps.length > 0 && outcome === INFO && f === 'cas') {
+      builder.require(steps[0][1], (input as readonly unknown[])[0]);
+      for (const step of steps.slice(1)) add(step, false);
+    } else for (let i = 0; i < steps.length; i++) add(steps[i], outcome === OK);
   }
   return { ...builder.finish(), callTime: history.callTime, node: history.node };
 }
@@ -80,10 +83,13 @@ const knownContents = new WeakMap<History, Contents>();
 
 function deriveContents({ names, input, output, values }: History): Contents {
   if (names.includes('append')) return 'lists';
+  // Packed steps keep their names in the dictionary, so if it mentions no append, the first write settles the question.
+  const mayAppend = values.some((value) => value === 'a' || value === 'append' || isSteps(value));
   let writes = names.some((name) => ['write', 'put', 'cas'].includes(name));
   let readsArrays = false;
   for (const column of [input, output])
     for (const code of column) {
+      if (writes && !mayAppend) return 'registers';
       const steps = decode(code, values);
       if (!isSteps(steps)) continue;
       readsArrays ||= column === output && steps.length === 0;
@@ -106,7 +112,7 @@ export function addStep(
   known: boolean,
   contents: Contents = 'lists',
 ): void {
-  const [f, key, value] = step;
+  const { 0: f, 1: key, 2: value } = step;
   switch (f) {
     case 'a':
     case 'append':

@@ -36,12 +36,25 @@ export const OF_TRANSACTIONS: Omit<CheckerDescription, 'id'> = {
   takesSteps: true,
   excusable: 'all',
   *findMalformed(history) {
+    // Without appends, no key holds a list, so it is enough to examine the transactions.
+    if (!mayAppend(history)) return yield* mayHaveSteps(history) ? malformedSteps(history) : [];
     const contents = new KeyContents();
     yield* mismatches(history, (operation) => findStepMismatch(operation, WRITES) ?? contents.add(operation));
     const value = contents.valueReadFromList();
     if (value) yield value;
   },
 };
+
+/** Returns false if the names and the dictionary of values show that no operation or step is an append. */
+function mayAppend({ names, values }: History): boolean {
+  const isAppend = (name: unknown): boolean => name === 'a' || name === 'append';
+  return names.some(isAppend) || values.some((value) => isAppend(value) || stepsIn(value) !== undefined);
+}
+
+/** Returns false if no operation is a transaction, provided that the dictionary of values contains no steps. */
+function mayHaveSteps({ names, values }: History): boolean {
+  return names.includes('txn') || values.lists !== undefined;
+}
 
 /** The operations that are specific to sets and counters. Both types also have `read`. */
 const COLLECTION_OPERATIONS: Signatures = {
@@ -195,17 +208,16 @@ function findStepMismatch(
     if (outcome === 'ok' && !answered && !isMissing(output))
       return { at: 'return', expected: 'the result to be the list of steps', found: output };
   } else if (!requested || requested.length === 0) return undefined;
-  for (const [at, steps] of [
-    ['call', requested],
-    ['return', answered],
-  ] as const)
-    for (const step of steps ?? [])
-      if ((!READS.includes(step[0]) && !writes.includes(step[0])) || step.length < 2)
-        return {
-          at,
-          expected: `each step to be [:r key]${writes === WRITES ? ', [:w key value] or [:append key element]' : ' or [:w key value]'}`,
-          found: step,
-        };
+  const isUnknown = (step: Step): boolean =>
+    (!READS.includes(step[0]) && !writes.includes(step[0])) || step.length < 2;
+  const inCall = requested?.find(isUnknown);
+  const unknown = inCall ?? answered?.find(isUnknown);
+  if (unknown)
+    return {
+      at: inCall ? 'call' : 'return',
+      expected: `each step to be [:r key]${writes === WRITES ? ', [:w key value] or [:append key element]' : ' or [:w key value]'}`,
+      found: unknown,
+    };
   if (!requested || !answered) return undefined;
   if (requested.length !== answered.length)
     return {

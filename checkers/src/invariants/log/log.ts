@@ -4,7 +4,7 @@ import { groupBy } from '../../tools/groups.ts';
 import type { History, Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { clientName, count, subject } from '../../phrases.ts';
-import { canonical, decode } from '../../history/values.ts';
+import { canonical, someList } from '../../history/values.ts';
 import {
   assignmentOf,
   findLogMismatch,
@@ -65,7 +65,7 @@ export function log(): Checker {
     },
     findMalformed: (history) => mismatches(history, findLogMismatch),
     excusable: 'all',
-    suggestedBy: ({ input, values }) => input.some((code) => isLogTransaction(decode(code, values))),
+    suggestedBy: ({ input, values }) => someList(input, values, isLogTransaction),
     bytesPerOperation: 400,
     check,
   });

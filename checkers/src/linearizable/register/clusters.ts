@@ -76,12 +76,20 @@ export function clusters(steps: RegisterSteps, call: Int32Array, returned: Int32
   const next = new Int32Array(steps.swaps > 0 ? count : 0).fill(-1);
   const isRead = new Uint8Array(count);
   const unknownOutcomes: number[] = [];
+  // For each key, this holds the cluster and the value of the latest write. Most reads return that value, and finding
+  // it here avoids the hash table, which does not fit in the processor's cache.
+  const latest = new Int32Array(2 * keys);
   for (let i = 0; i < length; i++) {
     const kindHere = kind[i];
-    if (kindHere === SKIP || kindHere === WRITE) continue;
     const k = key[i];
+    if (of[i] >= 0) {
+      latest[2 * k + 2] = of[i];
+      latest[2 * k + 3] = value[i];
+    }
+    if (kindHere === SKIP || kindHere === WRITE) continue;
     if (kindHere === READ) {
-      const c = find(k, value[i]);
+      const c =
+        latest[2 * k + 2] > 0 && latest[2 * k + 3] === value[i] ? latest[2 * k + 2] : find(k, value[i]);
       if (c < 0) {
         if (!faults.has(k)) faults.set(k, { kind: 'never written', evidence: () => [i] });
         continue;

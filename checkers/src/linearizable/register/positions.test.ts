@@ -3,8 +3,11 @@ import { expect, test } from 'vitest';
 import { NEVER } from '../../history/table.ts';
 import { densePositions } from './positions.ts';
 
-test('sparse positions become their ranks', () => {
-  const positions = fc.uniqueArray(fc.integer({ min: 2000, max: NEVER - 1 }), { minLength: 2 });
+test.each([
+  { max: NEVER - 1, minLength: 2 },
+  { max: 4000, minLength: 20 },
+])('sparse positions up to $max become their ranks', ({ max, minLength }) => {
+  const positions = fc.uniqueArray(fc.integer({ min: 2000, max }), { minLength });
   fc.assert(
     fc.property(positions, (all) => {
       const length = Math.ceil(all.length / 2);

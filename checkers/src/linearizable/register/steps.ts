@@ -42,14 +42,23 @@ export interface RegisterSteps {
   /** `swaps` is the total number of compare-and-sets, and `refused` is how many of them were rejected. */
   readonly swaps: number;
   readonly refused: number;
-  readonly history: History;
+  readonly history: RegisterColumns;
 }
 
-export function registerSteps(
-  history: History,
+/** The parts of a history that the algorithms for registers read. */
+export type RegisterColumns = Pick<
+  History,
+  'length' | 'names' | 'keys' | 'values' | 'f' | 'key' | 'outcome' | 'call' | 'return' | 'input' | 'output'
+>;
+
+/** The steps of a history that has all its columns, so that its operations can be explained. */
+export type HistorySteps = RegisterSteps & { readonly history: History };
+
+export function registerSteps<Columns extends RegisterColumns>(
+  history: Columns,
   actions: { readonly [f: string]: RegisterAction },
   initial: unknown,
-): RegisterSteps {
+): RegisterSteps & { readonly history: Columns } {
   const n = history.length;
   const codes = codesOf(history.values);
   const kind = new Uint8Array(n);

@@ -124,7 +124,8 @@ function withMeasurement(result: Omit<MapLine, 'promise'>, measured: Verdict['fa
   });
 }
 
-function isAboutRegisters(verdict: Verdict): boolean {
+/** Returns whether a verdict is about a consistency model for registers. */
+export function isAboutRegisters(verdict: Verdict): boolean {
   const name = verdict.checker;
   if (name === 'linearizable') return /^(cas-)?register$/.test(String(verdict.facts['model']));
   // A convergence verdict does not count, because convergence is also checked for sets and lists.

@@ -10,6 +10,7 @@ import { OK } from '../../history/outcome-codes.ts';
 import { unlimited, runs } from '../../linearizable/testing/reference-comparison.ts';
 import { checkers } from '../../named-checkers.ts';
 import { GUARANTEES, sessions } from '../../sessions/sessions.ts';
+import { checkReads } from '../regular/check-reads.ts';
 import { staleness } from '../staleness/staleness.ts';
 import { anyHistory } from '../../history/table.ts';
 import { inferredMap } from './inferred.ts';
@@ -88,6 +89,38 @@ test('no line contradicts the checker of its model, whichever verdicts were know
   );
 });
 
+test('the local models get the same results from the keys that are not linearizable as from all keys', async () => {
+  const loads = fc.record({
+    seed: fc.nat(),
+    operations: fc.integer({ min: 20, max: 80 }),
+    clients: fc.integer({ min: 2, max: 4 }),
+    keys: fc.integer({ min: 4, max: 10 }),
+    cas: fc.boolean(),
+    behind: fc.integer({ min: 1, max: 2 }),
+  });
+  const local = ['strongly regular', 'regular', 'safe'].map((name) => checkerByModel[name]);
+  await fc.assert(
+    fc.asyncProperty(loads, fc.boolean(), async (load, isKnown) => {
+      const history = anyHistory(registerHistory(load).history);
+      const verdict = check(checkerByModel['linearizable'], history);
+      fc.pre(verdict.valid === false);
+      const whole = inferredMap([
+        verdict,
+        ...[...local, staleness()].map((checker) => check(checker, history)),
+      ]);
+      const map = await registerMap(history, {}, isKnown ? [verdict] : []);
+      const ofLocalModels = (lines: typeof whole = []): unknown =>
+        lines
+          .slice(1, 6)
+          .map(({ promise, proof, reason }) => [promise, proof, proof === 'refuted' && reason]);
+      expect(ofLocalModels(map)).toEqual(ofLocalModels(whole));
+      const { extents: counted = [] } = checkReads('regular', history, null, false);
+      expect(verdict.extents?.filter(({ of }) => of === 'reads')).toEqual(counted);
+    }),
+    { numRuns: runs(40) },
+  );
+});
+
 const STALE = historyFromPicture(`
 A  |─ write 1 ─| |─ write 2 ─|
 B                               |─ read → 1 ─|`);
@@ -112,14 +145,14 @@ test('after a violation it lists the models that hold, and how stale reads were'
     'proven 2-atomic, by staleness',
     'proven 3 ms-atomic, by staleness',
     'proven sequential, by sequential',
-    'proven causal, by causal',
-    'proven causal memory, by causal memory',
-    'proven weak causal, by causal',
-    'proven PRAM, by PRAM',
-    'proven read your writes, by causal',
-    'proven monotonic reads, by causal',
-    'proven monotonic writes, by causal',
-    'proven writes follow reads, by causal',
+    'proven causal, by sequential',
+    'proven causal memory, by sequential',
+    'proven weak causal, by sequential',
+    'proven PRAM, by sequential',
+    'proven read your writes, by sequential',
+    'proven monotonic reads, by sequential',
+    'proven monotonic writes, by sequential',
+    'proven writes follow reads, by sequential',
     'unknown convergence, by convergence',
   ]);
   expect(map[0]?.reason).toBe(

@@ -2,48 +2,76 @@ import { restrictTo } from '../../restrict-to.ts';
 import { causal } from '../../causal/causal.ts';
 import type { Checker, Verdict } from '../../checker.ts';
 import { convergence } from '../../invariants/convergence/convergence.ts';
-import type { AnyHistory } from '../../history.ts';
+import type { AnyHistory, History } from '../../history.ts';
 import { historyOf } from '../../history/tabulate.ts';
+import { selectKeys } from '../../history/table.ts';
 import { contextOf, type CheckOptions } from '../../check.ts';
 import { linearizable } from '../../linearizable/linearizable.ts';
-import { casRegister } from '../../linearizable/models/register.ts';
+import { doubtfulKeys } from '../../linearizable/decide.ts';
+import { casRegister, REGISTER_ACTIONS } from '../../linearizable/models/register.ts';
 import { regularRegister, safeRegister, stronglyRegularRegister } from '../regular/regular.ts';
+import { greedyOrder } from '../../sequential/greedy-order.ts';
 import { sequential } from '../../sequential/sequential.ts';
 import { SESSION_GUARANTEES } from '../../sessions/guarantees.ts';
+import { sharedTransactionsOf } from '../../sessions/session-model.ts';
 import { sessions } from '../../sessions/sessions.ts';
 import { staleness } from '../staleness/staleness.ts';
 import { unsupportedOperations } from '../../supported-operations.ts';
-import { Conclusions, type MapLine } from './inferred.ts';
+import { Conclusions, isAboutRegisters, type MapLine } from './inferred.ts';
 import { whyUnknown } from '../../tools/budget.ts';
 import { descriptionOf } from '../../define-checker.ts';
 import type { RegisterPromise } from '../../model-order.ts';
 
-/**
- * The checkers in the order in which they run, each with the models that it decides. Checkers that are fast on every
- * history come first. Next come the checkers whose results imply the most about other models. The search comes last,
- * because it may need all the remaining time.
- */
-const CHECKERS: readonly (readonly [decides: readonly RegisterPromise[], checker: Checker])[] = [
-  [
-    ['linearizable'],
-    restrictTo(['read', 'write', 'delete', 'cas'], linearizable(casRegister, { proof: false })),
-  ],
-  [['strongly regular'], stronglyRegularRegister()],
-  [['regular'], regularRegister()],
-  [['safe'], safeRegister()],
-  [['staleness'], staleness()],
-  // Nodes may differ for one second after the last write.
-  [['convergence'], convergence({ withinMs: 1000 })],
-  [['causal'], causal({ level: 'CCv' })],
-  [['weak causal'], causal({ level: 'CC' })],
-  [SESSION_GUARANTEES, sessions()],
-  [['PRAM'], sessions({ guarantees: ['PRAM'] })],
-  [['causal memory'], causal({ level: 'CM' })],
-  [['sequential'], sequential()],
-];
-
 /** The approximate time that a linear-time checker takes per operation, in ms. */
 const LINEAR_PASS_MS = 0.002;
+/** The same for the local models, and for finding the linearizable keys. */
+const LOCAL_PASS_MS = 0.0005;
+/** The approximate time per operation that it takes to refute a model of sessions, or to prove one by search, in ms. */
+const SESSIONS_MS = 0.01;
+
+/** A checker that the map may run. */
+interface Step {
+  readonly decides: readonly RegisterPromise[];
+  readonly checker: Checker;
+  /**
+   * Whether the models hold for a history if they hold for each key, and hold for every linearizable key. The checker
+   * then has to see only the other keys, of which a long history usually has few.
+   */
+  readonly isLocal?: boolean;
+  /** The approximate time that the checker takes per operation, if that is more than a linear pass takes. */
+  readonly msPerOperation?: number;
+  /** A quick test of whether the checker is worth running at this point. */
+  readonly isPromising?: (history: History) => boolean;
+}
+
+/**
+ * The checkers in the order in which they run. Checkers that are fast on every history come first. Next come the
+ * checkers whose results imply the most about other models. Sequential consistency implies the most, but its search may
+ * need all the remaining time. It therefore comes last, unless it can be proven without a search.
+ */
+const STEPS: readonly Step[] = [
+  {
+    decides: ['linearizable'],
+    checker: restrictTo(['read', 'write', 'delete', 'cas'], linearizable(casRegister, { proof: false })),
+  },
+  { decides: ['strongly regular'], checker: stronglyRegularRegister(), isLocal: true },
+  { decides: ['regular'], checker: regularRegister(), isLocal: true },
+  { decides: ['safe'], checker: safeRegister(), isLocal: true },
+  { decides: ['staleness'], checker: staleness(), isLocal: true },
+  // Nodes may differ for one second after the last write.
+  { decides: ['convergence'], checker: convergence({ withinMs: 1000 }) },
+  {
+    decides: ['sequential'],
+    checker: sequential(),
+    isPromising: (history) => greedyOrder(sharedTransactionsOf(history)) !== undefined,
+  },
+  { decides: ['causal'], checker: causal({ level: 'CCv' }), msPerOperation: SESSIONS_MS },
+  { decides: ['weak causal'], checker: causal({ level: 'CC' }), msPerOperation: SESSIONS_MS },
+  { decides: SESSION_GUARANTEES, checker: sessions(), msPerOperation: SESSIONS_MS },
+  { decides: ['PRAM'], checker: sessions({ guarantees: ['PRAM'] }), msPerOperation: SESSIONS_MS },
+  { decides: ['causal memory'], checker: causal({ level: 'CM' }), msPerOperation: SESSIONS_MS },
+  { decides: ['sequential'], checker: sequential(), msPerOperation: SESSIONS_MS },
+];
 
 /**
  * Determines which register consistency models a history satisfies. After a violation of linearizability, for example,
@@ -69,19 +97,53 @@ export async function registerMap(
     return results.lines(
       `this model applies only to registers, but the history also has these operations: ${others.join(', ')}`,
     );
-  for (const [i, [decides, checker]] of CHECKERS.entries()) {
+  const hasTimeFor = ({ length }: History, msPerOperation: number): boolean =>
+    context.now() + msPerOperation * length < context.deadline;
+  let doubtful: History | undefined;
+  for (const [
+    i,
+    { decides, checker, isLocal, isPromising, msPerOperation = isLocal ? LOCAL_PASS_MS : LINEAR_PASS_MS },
+  ] of STEPS.entries()) {
     if (decides.every((promise) => results.isSettled(promise))) continue;
-    const now = context.now();
-    if (now + LINEAR_PASS_MS * history.length >= context.deadline)
+    if (isLocal) doubtful ??= violatedKeys(history, known);
+    if (isLocal && hasTimeFor(history, LOCAL_PASS_MS))
+      doubtful ??= doubtfulKeys(history, REGISTER_ACTIONS, context);
+    const part = (isLocal && doubtful) || history;
+    if (!hasTimeFor(part, msPerOperation))
       return results.lines(
         whyUnknown({
           limit: 'out of time',
-          after: `${i} of ${CHECKERS.length} checkers`,
+          after: `${i} of ${STEPS.length} checks`,
           advice: 'checking only this model, with --model',
         }),
       );
-    const deadline = now + (context.deadline - now) / (i < CHECKERS.length - 1 ? 2 : 1);
-    results.add(await checker.check(history, { ...context, deadline }));
+    if (isPromising?.(history) === false) continue;
+    const check = async (operations: History): Promise<Verdict> => {
+      const now = context.now();
+      const deadline = now + (context.deadline - now) / (i < STEPS.length - 1 ? 2 : 1);
+      return checker.check(operations, { ...context, deadline });
+    };
+    const verdict = await check(part);
+    // The other keys may provide the evidence that the part lacks, such as a read that overlaps no write.
+    const needsWhole = verdict.valid === 'unknown' && part !== history && hasTimeFor(history, msPerOperation);
+    results.add(needsWhole ? await check(history) : verdict);
   }
   return results.lines();
+}
+
+/**
+ * Returns a part of the history that includes all keys that are not linearizable, if one of the verdicts makes it
+ * unnecessary to look for them. It either names all of those keys, or says that they are the majority.
+ */
+function violatedKeys(history: History, known: readonly Verdict[]): History | undefined {
+  for (const verdict of known) {
+    const { checker, facts, anomalies } = verdict;
+    if (checker !== 'linearizable' || !isAboutRegisters(verdict) || facts['operations'] !== history.length)
+      continue;
+    const keys = new Set(anomalies.map(({ key }) => key));
+    if (facts['keys undecided'] === 0 && facts['keys violated'] === keys.size)
+      return selectKeys(history, (key) => keys.has(history.keys[key]));
+    if (2 * Number(facts['keys violated']) > history.keys.length) return history;
+  }
+  return undefined;
 }

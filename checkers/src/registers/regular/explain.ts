@@ -2,7 +2,7 @@ import type { Anomaly } from '../../checker.ts';
 import type { Key, Operation } from '../../history.ts';
 import { FAIL } from '../../history/outcome-codes.ts';
 import type { Positions } from '../../linearizable/register/positions.ts';
-import { READ, CAS_REFUSED, SKIP, type RegisterSteps } from '../../linearizable/register/steps.ts';
+import { READ, CAS_REFUSED, SKIP, type HistorySteps } from '../../linearizable/register/steps.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { timeApart, atTime, keyPhrase, clientName, subject, writeOf } from '../../phrases.ts';
 import type { JudgedReads } from './judge-reads.ts';
@@ -65,11 +65,7 @@ export function explainConflict({ steps: { history } }: JudgedReads, { rows }: W
  * Returns an anomaly if the read returned a value before any client had begun to write that value, and `undefined`
  * otherwise.
  */
-export function unexplainedRead(
-  steps: RegisterSteps,
-  positions: Positions,
-  row: number,
-): Anomaly | undefined {
+export function unexplainedRead(steps: HistorySteps, positions: Positions, row: number): Anomaly | undefined {
   const [first] = writersOf(steps, row);
   if (steps.value[row] === steps.initial || isCalledBefore(positions, first, row)) return undefined;
   const read = steps.history.operation(row);
@@ -108,7 +104,7 @@ function isCalledBefore(
 }
 
 /** Given a read, returns every operation that wrote or may have written its value, in order of invocation. */
-export function writersOf({ kind, value, length, history }: RegisterSteps, read: number): number[] {
+export function writersOf({ kind, value, length, history }: HistorySteps, read: number): number[] {
   const writers: number[] = [];
   for (let i = 0; i < length; i++)
     if (
@@ -136,7 +132,7 @@ export function keyOf({ key }: Operation): { readonly key?: Key } {
 }
 
 /** Finds a failed write of the value that a read returned. */
-function rejectedWrite(read: Operation, { history }: RegisterSteps): Operation | undefined {
+function rejectedWrite(read: Operation, { history }: HistorySteps): Operation | undefined {
   for (let i = 0; i < history.length; i++) {
     if (history.outcome[i] !== FAIL) continue;
     const op = history.operation(i);

@@ -1,10 +1,10 @@
 import { numberValues, type Numbering } from '../../linearizable/register/clusters.ts';
 import { densePositions, rowsAt, type Positions } from '../../linearizable/register/positions.ts';
-import { READ, CAS_REFUSED, SKIP, type RegisterSteps } from '../../linearizable/register/steps.ts';
+import { READ, CAS_REFUSED, SKIP, type HistorySteps } from '../../linearizable/register/steps.ts';
 
 /** The result of checking each read independently of the others. */
 export interface JudgedReads {
-  readonly steps: RegisterSteps;
+  readonly steps: HistorySteps;
   readonly values: Numbering;
   readonly positions: Positions;
   /** For each event position, the operation that is called or returns there, or −1 if there is none. */
@@ -50,7 +50,7 @@ const BEFORE_ALL = -1;
  * The other is the latest return among the writes of the read's value that have been called so far. If a value was
  * written several times, one suitable write is enough.
  */
-export function judgeReads(steps: RegisterSteps, checkOverlapping: boolean): JudgedReads {
+export function judgeReads(steps: HistorySteps, checkOverlapping: boolean): JudgedReads {
   const { length, kind, value, history } = steps;
   const { key } = history;
   const values = numberValues(steps);

@@ -1,6 +1,6 @@
 import { numberValues, type Numbering } from '../../linearizable/register/clusters.ts';
 import { densePositions, type Positions } from '../../linearizable/register/positions.ts';
-import { READ, CAS_REFUSED, SKIP, type RegisterSteps } from '../../linearizable/register/steps.ts';
+import { READ, CAS_REFUSED, SKIP, type HistorySteps } from '../../linearizable/register/steps.ts';
 import { rowsByKey, NEVER } from '../../history/table.ts';
 
 /**
@@ -19,7 +19,7 @@ import { rowsByKey, NEVER } from '../../history/table.ts';
  * write of its value.
  */
 export interface Versions {
-  readonly steps: RegisterSteps;
+  readonly steps: HistorySteps;
   readonly positions: Positions;
   /**
    * The first version of each key, indexed by key + 1. The versions at index `i` are `begin[i] … begin[i + 1] − 1`. The
@@ -52,7 +52,7 @@ export interface Versions {
 
 export const INITIAL = -1;
 
-export function versionsOf(steps: RegisterSteps): Versions {
+export function versionsOf(steps: HistorySteps): Versions {
   const { length, kind, value, history } = steps;
   const { key } = history;
   const values = numberValues(steps);

@@ -35,7 +35,7 @@ import {
 } from './steps.ts';
 import { anomaliesWithinTransactions, ISOLATIONS, type Isolation } from './within-transaction.ts';
 import { strongestLevel } from '../supported-steps.ts';
-import { decode } from '../../history/values.ts';
+import { someList } from '../../history/values.ts';
 import {
   phrase,
   joinPhrases,
@@ -77,7 +77,7 @@ export function predicates({ level = 'serializable' }: TransactionOptions = {}):
     operations: { init: { values: valuesOfRows }, txn: { values: valuesOfRows } },
     findMalformed: (history) => mismatches(history, findRowMismatch),
     excusable: 'all',
-    suggestedBy: ({ input, values }) => input.some((code) => hasRowStep(decode(code, values))),
+    suggestedBy: ({ input, values }) => someList(input, values, hasRowStep),
     defaultLevel: strongestLevel,
     isSafety: true,
     check: (history, context) => ({ ...check(history, level, context), checker: name }),
