@@ -2,6 +2,7 @@ import type { Anomaly, History, Operation } from 'knossos-js';
 import {
   atTime,
   clientName,
+  decode,
   keyPhrase,
   print,
   rowsByKey,
@@ -52,26 +53,26 @@ export function lostWrites(history: History, annotations: readonly Annotation[])
   for (let id = 0; id < history.length; id++)
     if (history.outcome[id] === OK) nodes.add(history.node[id] as number);
   const missing: { gone: Operation[]; reads: Operation[]; writes: Operation[] }[] = [];
-  // The index in the history of the most recent invocation of a visible write. A write is visible if its value was
-  // definitely read before the final phase.
-  let visible = -1;
+  const keys = rowsByKey(history);
   let acknowledged = 0;
-  for (const { rows } of rowsByKey(history)) {
-    const operations = Array.from(rows, (row) => history.operation(row));
-    const reads = operations.filter(({ f, outcome }) => f === 'read' && outcome === 'ok');
-    const writes = operations.filter(mayHaveWritten);
-    acknowledged += writes.filter(({ outcome }) => outcome === 'ok').length;
+  const isUpdate = history.names.map((name) => UPDATES.includes(name));
+  for (let id = 0; id < history.length; id++) {
+    const f = history.f[id] as number;
+    if (!isUpdate[f] || history.outcome[id] !== OK) continue;
+    if (history.names[f] !== 'cas' || decode(history.output[id] as number, history.values) !== false)
+      acknowledged++;
+  }
+  for (const { rows } of keys) {
+    if ((history.call[rows.at(-1) as number] as number) <= finalPhase) continue;
+    const { reads, writes } = accessesOf(history, rows);
     const finalReads = reads.filter(({ call }) => call > finalPhase);
-    const firstCalls = new Map(writes.toReversed().map((write) => [valueOf(write), write.call]));
-    for (const read of reads)
-      if (read.return < finalPhase)
-        visible = Math.max(visible, firstCalls.get(print(read.output ?? null)) ?? -1);
     if (new Set(finalReads.map(({ node }) => node)).size < nodes.size) continue;
     const writtenUntil = lastReturns(writes);
     const newest = finalReads.reduce((latest, read) => Math.max(latest, writtenUntil(read)), -1);
     const gone = writes.filter((write) => write.call > newest && write.return < (finalReads[0]?.call ?? 0));
     if (gone.length > 0) missing.push({ gone, reads, writes });
   }
+  const visible = missing.length === 0 ? -1 : lastVisible(history, keys, finalPhase);
   const isPassed = (write: Operation): boolean => write.return < visible;
   const lost = missing.flatMap(({ gone }) => gone.filter(isPassed).map(({ id }) => id));
   const examples = missing.flatMap(({ gone, reads, writes }) => {
@@ -85,6 +86,31 @@ export function lostWrites(history: History, annotations: readonly Annotation[])
     (a, b) => a.operations.length - b.operations.length || span(a) - span(b),
   );
   return { lost, acknowledged, example };
+}
+
+/** Returns the successful reads among the given operations, and the updates that may have taken effect. */
+function accessesOf(history: History, rows: Int32Array): { reads: Operation[]; writes: Operation[] } {
+  const operations = Array.from(rows, (row) => history.operation(row));
+  return {
+    reads: operations.filter(({ f, outcome }) => f === 'read' && outcome === 'ok'),
+    writes: operations.filter(mayHaveWritten),
+  };
+}
+
+/**
+ * Returns the index in the history of the most recent invocation of a visible write, or −1. A write is visible if its
+ * value was definitely read before the final phase.
+ */
+function lastVisible(history: History, keys: readonly { rows: Int32Array }[], finalPhase: number): number {
+  let visible = -1;
+  for (const { rows } of keys) {
+    const { reads, writes } = accessesOf(history, rows);
+    const firstCalls = new Map(writes.toReversed().map((write) => [valueOf(write), write.call]));
+    for (const read of reads)
+      if (read.return < finalPhase)
+        visible = Math.max(visible, firstCalls.get(print(read.output ?? null)) ?? -1);
+  }
+  return visible;
 }
 
 /**
@@ -109,8 +135,10 @@ export function finalReadsDiffer(history: History, annotations: readonly Annotat
 const finalPhaseOf = (annotations: readonly Annotation[]): number =>
   phaseAnnotation(annotations, 'final')?.index ?? Infinity;
 
+const UPDATES = ['write', 'delete', 'cas'];
+
 const mayHaveWritten = ({ f, outcome, output }: Operation): boolean =>
-  outcome !== 'fail' && (f === 'write' || f === 'delete' || (f === 'cas' && output !== false));
+  outcome !== 'fail' && UPDATES.includes(f) && (f !== 'cas' || output !== false);
 
 const operands = ({ input }: Operation): readonly unknown[] => (Array.isArray(input) ? input : []);
 const valueOf = (write: Operation): string => print(write.f === 'cas' ? operands(write)[1] : write.input);

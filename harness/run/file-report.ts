@@ -27,7 +27,7 @@ export function writeFileReport(
   // The history has been checked, and is too large to copy.
   for (const table of [history.errors, history.keys, history.values] as unknown[][])
     for (const [i, value] of table.entries()) table[i] = maskedCopy(value);
-  const hasTimes = history.length > 0 && history.callTime.every(Number.isFinite);
+  const hasTimes = history.length > 0 && areFinite(history.callTime);
   const run = runId(new Date(), basename(file), model, 0).replace(/-0$/, '');
   const plan: Plan = {
     format: 'labrys/plan@3',
@@ -39,7 +39,7 @@ export function writeFileReport(
     workload: { name: model, options: {} },
     runtime: 'local',
     nodes: history.nodes,
-    clients: new Set(history.process).size,
+    clients: countDistinct(history.process),
     phases: [],
     quorum: 'mix',
     faults: [],
@@ -73,4 +73,16 @@ export function writeFileReport(
     }),
   );
   return path;
+}
+
+// These loops are several times faster than the methods of a typed array, which matters for millions of operations.
+function areFinite(numbers: Float64Array): boolean {
+  for (let i = 0; i < numbers.length; i++) if (!Number.isFinite(numbers[i])) return false;
+  return true;
+}
+
+function countDistinct(numbers: Int32Array): number {
+  const distinct = new Set<number>();
+  for (let i = 0; i < numbers.length; i++) distinct.add(numbers[i] as number);
+  return distinct.size;
 }

@@ -28,14 +28,17 @@ export function encodeColumn(numbers: ArrayLike<number>): Uint8Array {
   const bytes = new Uint8Array(7 * length);
   let groups = 0;
   for (let i = 0, previous = 0; i < length; i++) {
-    const number = Math.max(-LIMIT, Math.min(LIMIT, Math.round(numbers[i] || 0)));
+    let number = numbers[i] as number;
+    if ((number | 0) !== number) number = Math.max(-LIMIT, Math.min(LIMIT, Math.round(number || 0)));
     const difference = number - previous;
-    let rest = difference < 0 ? -2 * difference - 1 : 2 * difference;
-    for (let group = 0; rest > 0; group++, rest = Math.floor(rest / 256)) {
-      bytes[group * length + i] = rest & 255;
-      groups = Math.max(groups, group + 1);
-    }
+    if (difference === 0) continue;
     previous = number;
+    let rest = difference < 0 ? -2 * difference - 1 : 2 * difference;
+    let group = 0;
+    for (; rest >= 2 ** 31; rest = Math.floor(rest / 256)) bytes[group++ * length + i] = rest & 255;
+    // Shifts are much faster than divisions, but work only on 32 bits.
+    for (let low = rest | 0; low > 0; low >>= 8) bytes[group++ * length + i] = low;
+    if (group > groups) groups = group;
   }
   return bytes.subarray(0, groups * length);
 }

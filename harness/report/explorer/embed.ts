@@ -34,6 +34,9 @@ import { lowerBound } from '../../support/lower-bound.ts';
 /** The maximum number of operations in a page. Browsers take too long to open larger pages. */
 const MOST_OPERATIONS = 1_200_000;
 const LEAST_OPERATIONS = 1000;
+const SAMPLE_OPERATIONS = 20_000;
+/** The fraction of the room that is filled if not all operations fit, since their size can only be estimated. */
+const MARGIN = 0.9;
 const LEAST_SHARE = 0.001;
 const MOST_ANOMALIES = 50;
 /** The maximum number of an anomaly's operations that are examined to determine which keys are involved. */
@@ -69,7 +72,7 @@ export function embed(
   const violations = [...accused, ...reportTimes.slice(0, MOST_ANOMALIES).map(rowAt)];
   const others = [0, length - 1, ...faultTimes.map(rowAt)];
   let totals: Html | undefined;
-  for (let most = Math.min(length, MOST_OPERATIONS); ;) {
+  for (let most = Math.min(MOST_OPERATIONS, likelyToFit(run.history, seconds, room)); ;) {
     const rows = rowsOf(windowsOf(length, violations, others, most));
     const { columns, ...lists } = columnsOf(run.history, rows, seconds, (run.states?.length ?? 0) > 0);
     const manifest: Manifest = {
@@ -87,8 +90,22 @@ export function embed(
     const bytes = bytesOf(own);
     if (bytes <= room || most <= LEAST_OPERATIONS)
       return { templates: html`${own}${ofNodes}`, operations: rows.length };
-    most = Math.max(LEAST_OPERATIONS, Math.floor((0.9 * most * room) / bytes));
+    most = Math.max(LEAST_OPERATIONS, Math.floor((MARGIN * most * room) / bytes));
   }
+}
+
+/**
+ * Estimates how many operations fit in `mostBytes`, by packing a sample from all parts of the history. This usually
+ * saves packing a long history twice. The estimate ignores the dictionaries, so it tends to be too high.
+ */
+function likelyToFit(history: History, seconds: number, mostBytes: number): number {
+  const { length } = history;
+  if (length < 8 * SAMPLE_OPERATIONS) return length;
+  const centres = [1, 3, 5, 7].map((eighths) => Math.floor((eighths * length) / 8));
+  const rows = rowsOf(windowsOf(length, [], centres, SAMPLE_OPERATIONS));
+  const fitting =
+    (rows.length * mostBytes) / bytesOf(html`${columnsOf(history, rows, seconds, false).columns}`);
+  return fitting >= length ? length : Math.max(LEAST_OPERATIONS, Math.floor(MARGIN * fitting));
 }
 
 /**
@@ -276,7 +293,10 @@ function columnsOf(
     error,
     input,
     output,
-    second: (id) => pair(decode(history.input[id] as number, values))[1] ?? NOTHING,
+    second: (id) => {
+      const code = history.input[id] as number;
+      return code < WORD ? NOTHING : (pair(decode(code, values))[1] ?? NOTHING);
+    },
   };
   const numbers = new Float64Array(rows.length);
   const columns = Object.entries(cells).map(([name, cell]) => {
