@@ -26,7 +26,8 @@ interface Circumstances {
   readonly isDefault: boolean;
 }
 
-const LIST = new Intl.ListFormat('en-GB');
+// The formatter is not created in advance, because the first one takes tens of milliseconds to load.
+const listed = (items: readonly string[]): string => new Intl.ListFormat('en-GB').format(items);
 const membersOf = ({ quorum }: FrozenFaults): readonly string[] => quorum.map(({ name }) => name);
 const meanwhile = ({ others }: FrozenFaults): string =>
   others.length > 0 ? `, while ${others.join(', and ')}` : '';
@@ -36,14 +37,14 @@ export const failuresOf = ({ isClean }: FrozenFaults): Exclude<ProgressPromise, 
 
 /** Returns a clause that says that the quorum has served. */
 export const describeService = (seconds: number, frozen: FrozenFaults): string =>
-  `${LIST.format(membersOf(frozen))} served within ${seconds.toFixed(1)} s${meanwhile(frozen)}`;
+  `${listed(membersOf(frozen))} served within ${seconds.toFixed(1)} s${meanwhile(frozen)}`;
 
 /** Returns a clause that says which nodes did not serve, for how long, and under which faults. */
 export function describeStall({ nodes, what, seconds }: Stall, frozen: FrozenFaults): string {
   const members = membersOf(frozen);
-  const subject = nodes.length === members.length ? 'they' : LIST.format(members);
+  const subject = nodes.length === members.length ? 'they' : listed(members);
   const health = members.length === 1 ? 'it was healthy' : `${subject} were healthy and connected`;
-  return `${LIST.format(nodes)} ${what} for ${seconds.toFixed(1)} s, although ${health}${meanwhile(frozen)}`;
+  return `${listed(nodes)} ${what} for ${seconds.toFixed(1)} s, although ${health}${meanwhile(frozen)}`;
 }
 
 /** Returns the last part of the violation's signature. */
@@ -68,8 +69,8 @@ export function explainStall(
   });
   const sentences = [
     describeStall(stall, frozen),
-    roles && `At the end, ${LIST.format(roles) || 'no node was the leader'}`,
-    positions.length > 0 && `The last log entry applied was ${LIST.format(positions)}`,
+    roles && `At the end, ${listed(roles) || 'no node was the leader'}`,
+    positions.length > 0 && `The last log entry applied was ${listed(positions)}`,
     stall.error && `The last error at ${stall.nodes[0]} was “${truncate(stall.error, 200)}”`,
     isDefault
       ? `A system that elects its leader promises progress under ${promise}, unless it declares \`progress: 'none'\``

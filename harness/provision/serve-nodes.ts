@@ -1,6 +1,5 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import { createServer as createHttpServer } from 'node:http';
 import { type AddressInfo, createServer } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { Cluster } from '../runtime.ts';
@@ -18,6 +17,8 @@ export function serveNodes(
   const names = new Map(peers.flatMap(({ name, addresses }) => addresses.map((one) => [one, name] as const)));
   const [towards = ''] = names.keys();
   return async (onRequest) => {
+    // Few tests need this module, and importing it also loads Node's implementation of `fetch`.
+    const { createServer: createHttpServer } = await import('node:http');
     /** The open connections, and the peer that opened each of them. */
     const senders = new Map<Duplex, string>();
     const server = createHttpServer((request, response) => {
