@@ -1,5 +1,5 @@
 ; Checks a history.edn with Elle, and prints whether it is strictly serializable.
-; Usage: elle.clj list-append|rw-register FILE. docs/benchmarks.md explains how to run it.
+; Usage: elle.clj list-append|rw-register FILE.
 (require '[clojure.edn :as edn] '[clojure.java.io :as io] '[jepsen.history :as history])
 
 (let [[workload file] *command-line-args*
