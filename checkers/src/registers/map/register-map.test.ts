@@ -13,6 +13,7 @@ import { GUARANTEES, sessions } from '../../sessions/sessions.ts';
 import { checkReads } from '../regular/check-reads.ts';
 import { staleness } from '../staleness/staleness.ts';
 import { anyHistory } from '../../history/table.ts';
+import { historyOf } from '../../history/tabulate.ts';
 import { inferredMap } from './inferred.ts';
 import { registerMap } from './register-map.ts';
 
@@ -164,6 +165,31 @@ test('models that there was no time to check are unknown', async () => {
   const map = await registerMap(STALE, { seconds: 0 });
   expect(new Set(map?.map(({ proof }) => proof))).toEqual(new Set(['unknown']));
 });
+
+test.each([
+  { reader: 0, proof: 'refuted' },
+  { reader: 1, proof: 'unknown' },
+])(
+  'without time for the whole history, causal consistency is $proof by the violated key',
+  async ({ reader, proof }) => {
+    const operations = [
+      ...Array.from({ length: 1000 }, (_, value) => ({ process: 2, f: 'write', key: 'y', value })),
+      { process: 0, f: 'write', key: 'x', value: 1 },
+      { process: 0, f: 'write', key: 'x', value: 2 },
+      { process: reader, f: 'read', key: 'x', value: 1 },
+    ];
+    const history = historyOf(
+      operations.flatMap((operation) => [
+        { ...operation, type: 'invoke', value: operation.f === 'read' ? undefined : operation.value },
+        { ...operation, type: 'ok' },
+      ]),
+    );
+    const known = [check(named('register'), history)];
+    const map = await registerMap(history, { seconds: 0.001, now: () => 0 }, known);
+    const proofs = Object.fromEntries(map.map((line) => [line.promise, line.proof]));
+    expect(proofs).toMatchObject({ safe: 'refuted', '2-atomic': 'proven', causal: proof, sequential: proof });
+  },
+);
 
 test('verdicts on other objects give no results for registers', () => {
   expect(inferredMap([check(named('mutex'), historyFromPicture('A  |─ acquire ─|'))])).toBeUndefined();

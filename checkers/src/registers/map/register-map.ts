@@ -29,6 +29,8 @@ const LOCAL_PASS_MS = 0.0005;
 /** The approximate time per operation that it takes to refute a model of sessions, or to prove one by search, in ms. */
 const SESSIONS_MS = 0.01;
 
+const CAUSAL = causal({ level: 'CCv' });
+
 /** A checker that the map may run. */
 interface Step {
   readonly decides: readonly RegisterPromise[];
@@ -65,7 +67,7 @@ const STEPS: readonly Step[] = [
     checker: sequential(),
     isPromising: (history) => greedyOrder(sharedTransactionsOf(history)) !== undefined,
   },
-  { decides: ['causal'], checker: causal({ level: 'CCv' }), msPerOperation: SESSIONS_MS },
+  { decides: ['causal'], checker: CAUSAL, msPerOperation: SESSIONS_MS },
   { decides: ['weak causal'], checker: causal({ level: 'CC' }), msPerOperation: SESSIONS_MS },
   { decides: SESSION_GUARANTEES, checker: sessions(), msPerOperation: SESSIONS_MS },
   { decides: ['PRAM'], checker: sessions({ guarantees: ['PRAM'] }), msPerOperation: SESSIONS_MS },
@@ -82,8 +84,10 @@ const STEPS: readonly Step[] = [
  * a pass is started only if it will finish in time. An undecided result is `unknown`, and includes the reason.
  *
  * A linearizable history needs no more checking. For any other history, the cost is that of the checkers that run,
- * which is nearly linear if every value is written once. If the history has other operations, such as transactions,
- * only the results that follow from `known` are decided.
+ * which is nearly linear if every value is written once. The weak registers and staleness are checked only on the keys
+ * that are not linearizable.
+ *
+ * If the history has other operations, such as transactions, only the results that follow from `known` are decided.
  */
 export async function registerMap(
   events: AnyHistory,
@@ -109,7 +113,13 @@ export async function registerMap(
     if (isLocal && hasTimeFor(history, LOCAL_PASS_MS))
       doubtful ??= doubtfulKeys(history, REGISTER_ACTIONS, context);
     const part = (isLocal && doubtful) || history;
-    if (!hasTimeFor(part, msPerOperation))
+    if (!hasTimeFor(part, msPerOperation)) {
+      // There may still be time to look for a causal violation among the keys that are not linearizable. A violation on
+      // some keys is a violation of the whole history, whereas a pass says nothing about the whole.
+      if (doubtful && !results.isSettled('causal') && hasTimeFor(doubtful, LINEAR_PASS_MS)) {
+        const verdict = await CAUSAL.check(doubtful, context);
+        if (verdict.valid === false || doubtful === history) results.add(verdict);
+      }
       return results.lines(
         whyUnknown({
           limit: 'out of time',
@@ -117,6 +127,7 @@ export async function registerMap(
           advice: 'checking only this model, with --model',
         }),
       );
+    }
     if (isPromising?.(history) === false) continue;
     const check = async (operations: History): Promise<Verdict> => {
       const now = context.now();
