@@ -106,7 +106,7 @@ const POLYLIN = {
 
 function container(load: Omit<ContainerLoad, 'seed'>): Row {
   const { kind, operations, clients, elements } = load;
-  const all = [...containerHistory({ ...load, seed: 1 })] as Operations;
+  const all = (): Operations => [...containerHistory({ ...load, seed: 1 })] as Operations;
   // In both fptlin and PolyLin, a priority queue returns its largest element first, and −1 means that it is empty.
   const valueOf = ({ input, output }: Operation): number => {
     const element = input ?? output;
@@ -117,14 +117,14 @@ function container(load: Omit<ContainerLoad, 'seed'>): Row {
         : 1 + Number(element);
   };
   const fptlin = (): string =>
-    all
+    all()
       .map((one) => {
         const f = FPTLIN[kind][one.input === undefined ? 2 : 1];
         return `${one.process} ${one.call + 1} ${one.return + 1} ${f} ${valueOf(one)}\n`;
       })
       .join('');
   const polylin = (): string =>
-    all
+    all()
       .map((one) => {
         const f = POLYLIN[kind][one.input === undefined ? 2 : 1];
         return `${f} ${valueOf(one)} ${one.call + 1} ${one.return + 1}\n`;
@@ -133,7 +133,7 @@ function container(load: Omit<ContainerLoad, 'seed'>): Row {
   return {
     name: `${kind}, ${operations.toLocaleString('en')} operations, ${clients} clients, ${elements ?? 'unique'} elements`,
     options: ['--model', kind],
-    write: () => jsonLines(all),
+    write: () => jsonLines(all()),
     others: {
       // PolyLin requires unique elements, whereas fptlin is slow when elements are unique.
       [elements === undefined ? 'polylin' : 'fptlin']: {
@@ -243,19 +243,18 @@ function set(operations: number): Row {
 }
 
 function registers(operations: number, { cas = false, stale = 0 } = {}): Row {
-  const all = [
-    ...registerHistory({ operations, clients: 10, keys: 1000, cas, stale, seed: 1 }).history,
-  ] as Operations;
+  const all = (): Operations =>
+    [...registerHistory({ operations, clients: 10, keys: 1000, cas, stale, seed: 1 }).history] as Operations;
   return {
     name: `registers, ${operations.toLocaleString('en')} operations, 10 clients, 1,000 keys${cas ? ', compare-and-sets' : ''}, ${stale > 0 ? 'a stale read' : 'valid'}`,
     isViolation: stale > 0,
     options: ['--model', 'cas-register'],
-    write: () => jsonLines(all),
+    write: () => jsonLines(all()),
     others: {
       porcupine: {
         valid: /^true/,
         write: () =>
-          all
+          all()
             .map(({ process, f, key, call, return: returned, input, output }) => {
               const [from, to] =
                 f === 'cas' ? (input as number[]) : [0, (f === 'read' ? output : input) as number];
