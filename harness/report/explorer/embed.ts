@@ -38,6 +38,9 @@ const MOST_OPERATIONS = 1_200_000;
 /** The same for a history that was checked in parts, whose operations must be read from its file again. */
 const MOST_OF_LONG = 200_000;
 const LEAST_OPERATIONS = 1000;
+const SAMPLE_OPERATIONS = 20_000;
+/** The fraction of the room that is filled if not all operations fit, since their size can only be estimated. */
+const MARGIN = 0.9;
 const LEAST_SHARE = 0.001;
 const MOST_ANOMALIES = 50;
 /** The maximum number of an anomaly's operations that are examined to determine which keys are involved. */
@@ -83,7 +86,7 @@ export function embed(
   );
   const room = mostBytes - bytesOf(ofNodes);
   let totals: Html | undefined;
-  for (let most = limit; ;) {
+  for (let most = Math.min(limit, likelyToFit(history, seconds, room)); ;) {
     const ids = rowsOf(windowsOf(length, violations, others, most));
     // Narrower windows around the violations leave more room for the others, which may then exceed what was read.
     const rows = long
@@ -109,8 +112,22 @@ export function embed(
     const bytes = bytesOf(own);
     if (bytes <= room || most <= LEAST_OPERATIONS)
       return { templates: html`${own}${ofNodes}`, operations: rows.length };
-    most = Math.max(LEAST_OPERATIONS, Math.floor((0.9 * most * room) / bytes));
+    most = Math.max(LEAST_OPERATIONS, Math.floor((MARGIN * most * room) / bytes));
   }
+}
+
+/**
+ * Estimates how many operations fit in `mostBytes`, by packing a sample from all parts of the history. This usually
+ * saves packing a long history twice. The estimate ignores the dictionaries, so it tends to be too high.
+ */
+function likelyToFit(history: History, seconds: number, mostBytes: number): number {
+  const { length } = history;
+  if (length < 8 * SAMPLE_OPERATIONS) return length;
+  const centres = [1, 3, 5, 7].map((eighths) => Math.floor((eighths * length) / 8));
+  const rows = rowsOf(windowsOf(length, [], centres, SAMPLE_OPERATIONS));
+  const fitting =
+    (rows.length * mostBytes) / bytesOf(html`${columnsOf(history, rows, seconds, false).columns}`);
+  return fitting >= length ? length : Math.max(LEAST_OPERATIONS, Math.floor(MARGIN * fitting));
 }
 
 /**
@@ -299,7 +316,10 @@ function columnsOf(
     error,
     input,
     output,
-    second: (id) => pair(decode(history.input[id] as number, values))[1] ?? NOTHING,
+    second: (id) => {
+      const code = history.input[id] as number;
+      return code < WORD ? NOTHING : (pair(decode(code, values))[1] ?? NOTHING);
+    },
   };
   const numbers = new Float64Array(rows.length);
   const columns = Object.entries(cells).map(([name, cell]) => {
