@@ -49,6 +49,7 @@ export interface RecoveryCheckRequest extends DriveRequest {
   readonly healedAt: () => number;
   readonly runLoad: (phase: Phase, source: OperationGenerator<Operations>) => Promise<void>;
   readonly stopLoad: () => void;
+  readonly isFutile?: () => boolean;
 }
 
 /**
@@ -232,8 +233,8 @@ export class RecoveryCheck {
   }
 
   get #canGoOn(): boolean {
-    const { signal, endOfLoad } = this.#request;
-    return !signal.aborted && !endOfLoad?.aborted && !this.#exhausted && !this.#hasLostNode;
+    const { signal, endOfLoad, isFutile } = this.#request;
+    return !signal.aborted && !isFutile?.() && !endOfLoad?.aborted && !this.#exhausted && !this.#hasLostNode;
   }
 
   /**

@@ -288,6 +288,7 @@ export class RunDriver {
       healedAt,
       runLoad: (phase, source) => this.#load.run(phase, source, request.signal),
       stopLoad: () => this.#load.stop(),
+      isFutile: () => this.#hasRecurringCrash,
     });
   }
 
@@ -358,6 +359,15 @@ export class RunDriver {
       isKilled ||
       plan.requires.allowCrashes === true ||
       !intolerancesOf(system, settings.options).includes('kill')
+    );
+  }
+
+  /** A crash that keeps recurring is a violation already, and would make the check of the recovery wait in vain. */
+  get #hasRecurringCrash(): boolean {
+    const { crashes } = this.#exits;
+    return (
+      !this.#request.plan.requires.allowCrashes &&
+      new Set(crashes.map(({ title }) => title)).size < crashes.length
     );
   }
 
@@ -499,10 +509,8 @@ export class RunDriver {
       throw error;
     }
     const crashes = this.#exits.crashes.length;
-    // A crash that keeps recurring is a violation already, and would make the check wait in vain for the errors to end.
-    const isRecurring =
-      !plan.requires.allowCrashes && new Set(this.#exits.crashes.map(({ title }) => title)).size < crashes;
-    if (main && !isRecurring) await this.#withRestarts(() => this.#recovery.run(main.phase, main.source));
+    if (main && !this.#hasRecurringCrash)
+      await this.#withRestarts(() => this.#recovery.run(main.phase, main.source));
     // Restart any node that crashed under the load of the recovery check, so that the final reads show which of its
     // data survived.
     await this.#exits.detect();
