@@ -185,6 +185,8 @@ async function prepareCell(cell: Cell, seed: number, rate: number): Promise<Prep
       ...row.cheaper,
       ...row.with,
       ...(isSlowOrder && { within: 40_000 }),
+      // A late reply outlasts the lease, so the queue rightly repeats its job without any fault.
+      ...(variant === 'late-replies' && row.workload === 'jobs' && { repeats: 'any' }),
     },
     options: { mistakes: mistakes.join(','), timing, variant, loadMs: LOAD.ms },
     runtime: 'sim',

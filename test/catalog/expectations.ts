@@ -367,7 +367,10 @@ export const ROWS: readonly Row[] = [
     workload: 'redelivery',
     definition:
       'A message that the broker has accepted is delivered until it is acknowledged, and never afterward (AMQP 0-9-1).',
-    mistakes: QUEUES,
+    mistakes: {
+      ...QUEUES,
+      refused: { ...QUEUES.refused, except: { always: 'no pass', 'near-end': 'no pass' } },
+    },
   },
   {
     workload: 'jobs',
