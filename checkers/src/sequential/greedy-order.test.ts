@@ -71,8 +71,15 @@ test('it orders a long linearizable history of reads and writes', () => {
 
 test('a stale read moves back in time, and a rejected compare-and-set waits for another value', () => {
   const history = historyFromPicture(`
-A  |─ write 1 ─|                                           |─ write 2 ─|
+A  |─ write 1 ─|                         |─ write 2 ─|
 B                |─ read → 1 ─| |─ cas [1,3] → false ─|
 C                                                                        |─ read → 1 ─|`);
   expect(orderOf(history)).toEqual([0, 1, 4, 3, 2]);
+});
+
+test('a write that began later does not explain a rejected compare-and-set', () => {
+  const history = historyFromPicture(`
+A  |─ write 1 ─|                                           |─ write 2 ─|
+B                |─ read → 1 ─| |─ cas [1,3] → false ─|`);
+  expect(orderOf(history)).toBeUndefined();
 });

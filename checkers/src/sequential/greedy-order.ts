@@ -38,11 +38,15 @@ export function greedyOrder(txns: Transactions): Int32Array | undefined {
   const unread = new Int32Array(values);
   for (let value = 0; value < values; value++)
     unread[value] = readers.start[value + 1] - readers.start[value];
+  /** For each key, when the write of its current value was invoked. */
+  const writtenAt = new Float64Array(txns.keys.length).fill(-Infinity);
   const isDone = new Uint8Array(length);
   const isReady = (t: number): boolean => {
     if (isDone[t] === 1 || (previous[t] >= 0 && isDone[previous[t]] === 0)) return false;
     const value = current[key[start[t]]];
     if (refuses[t] === value || (reads[t] >= 0 && reads[t] !== value)) return false;
+    // No model lets a write from the future explain a rejected compare-and-set.
+    if (refuses[t] >= 0 && writtenAt[key[start[t]]] > txns.return[t]) return false;
     return writes[t] < 0 || (overwriter[value] === t && unread[value] === (reads[t] < 0 ? 0 : 1));
   };
 
@@ -67,6 +71,7 @@ export function greedyOrder(txns: Transactions): Int32Array | undefined {
     const k = key[start[t]];
     if (reads[t] >= 0) unread[reads[t]]--;
     if (writes[t] >= 0) {
+      writtenAt[k] = txns.call[t];
       consider(refusers, current[k]);
       consider(readers, (current[k] = writes[t]));
     }
