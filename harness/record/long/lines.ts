@@ -3,6 +3,9 @@ import { closeSync, openSync, readSync } from 'node:fs';
 import type { HistoryEvent, Mark } from 'knossos-js';
 import { UsageError } from '../../errors.ts';
 
+/** A longer line could not be turned into a string once its buffer had doubled again. */
+const MOST_LINE_BYTES = 2 ** 27;
+
 /** Receives an event, whose `value` may be left out if it has a key, and its line, which begins at the byte `at` and takes `length` bytes with its line break. */
 type Visit = (event: HistoryEvent | Mark, at: number, length: number, line: string) => void;
 
@@ -24,6 +27,7 @@ export function* visitLines(
     const block = buffer.subarray(0, readSync(fd, buffer, 0, buffer.length, position));
     const length = block.lastIndexOf(0x0a) + 1;
     if (length === 0 && block.length < buffer.length) return block.length;
+    if (length === 0 && buffer.length >= MOST_LINE_BYTES) throw malformed(path, position, 'is too long');
     if (length === 0) buffer = Buffer.allocUnsafe(2 * buffer.length);
     // In Latin-1, the position of a character is also that of its byte.
     const [text, isPlain] = [block.toString('latin1', 0, length), isAscii(block)];
