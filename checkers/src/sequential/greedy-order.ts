@@ -1,4 +1,5 @@
 import { INFO, OK } from '../history/outcome-codes.ts';
+import { Budget } from '../tools/budget.ts';
 import { indexesBy, type Groups } from '../tools/groups.ts';
 import {
   INITIAL,
@@ -12,6 +13,9 @@ import {
 import { previousInSession } from '../transactions/graph/order-edges.ts';
 import { writersOf } from '../transactions/writers.ts';
 
+/** An estimate of the memory that the arrays of {@link greedyOrder} take. */
+const BYTES_PER_OPERATION = 80;
+
 /**
  * Tries to prove a history of registers sequentially consistent without any search. Returns the transactions in a legal
  * order, or `undefined`, which proves nothing. It applies only to reads, writes and compare-and-sets with unique values,
@@ -22,8 +26,9 @@ import { writersOf } from '../transactions/writers.ts';
  * operation as soon as its session allows it and its result is correct, but never overwrites a value that still has
  * readers. A stale read thus moves back in time, and takes the earlier operations of its session with it.
  */
-export function greedyOrder(txns: Transactions): Int32Array | undefined {
-  const accesses = txns.timed ? accessesOf(txns) : undefined;
+export function greedyOrder(txns: Transactions, budget = new Budget()): Int32Array | undefined {
+  const accesses =
+    txns.timed && !budget.isExceeded(BYTES_PER_OPERATION * txns.length) ? accessesOf(txns) : undefined;
   if (!accesses) return undefined;
   const { length, start, key, versions } = txns;
   const { reads, refuses, writes, isExecuted } = accesses;
@@ -63,6 +68,7 @@ export function greedyOrder(txns: Transactions): Int32Array | undefined {
   const order = new Int32Array(total);
   let done = 0;
   for (let i = 0; i < candidates.length; i++) {
+    if (budget.isExceeded()) return undefined;
     const t = candidates[i];
     if (!isReady(t)) continue;
     isDone[t] = 1;

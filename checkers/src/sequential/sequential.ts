@@ -51,7 +51,7 @@ export function checkSequential(
   recorded: Transactions,
   context?: CheckContext,
 ): Verdict & { readonly order?: readonly number[] } {
-  const greedy = greedyOrder(recorded);
+  const greedy = greedyOrder(recorded, new Budget(context));
   if (greedy)
     return {
       ...verdictFrom('sequential', { facts: factsOf(recorded, 'version order') }),
