@@ -38,7 +38,7 @@ export interface RunMembers extends Members {
 export function membersOf(
   readiness: Readiness,
   nodes: readonly Node[],
-  interrupted = new AbortController().signal,
+  interrupted: AbortSignal = new AbortController().signal,
 ): RunMembers | undefined {
   const { system, settings, time } = readiness;
   const { membership } = system;
