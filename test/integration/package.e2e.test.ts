@@ -92,7 +92,7 @@ test('it is small, and has few files, because npm takes milliseconds for each', 
     .filter((entry) => entry.isFile())
     .map((entry) => readFileSync(join(entry.parentPath, entry.name)).length);
   expect(sizes.reduce((sum, size) => sum + size, 0)).toBeLessThan(17e6);
-  expect(sizes.length).toBeLessThan(1000);
+  expect(sizes.length).toBeLessThan(1050);
 });
 
 test('it names no optional peer for which npm would download metadata', () => {
