@@ -26,7 +26,7 @@ const BYTES_PER_OPERATION = 80;
  * operation as soon as its session allows it and its result is correct, but never overwrites a value that still has
  * readers. A stale read thus moves back in time, and takes the earlier operations of its session with it.
  */
-export function greedyOrder(txns: Transactions, budget = new Budget()): Int32Array | undefined {
+export function greedyOrder(txns: Transactions, budget: Budget = new Budget()): Int32Array | undefined {
   const accesses =
     txns.timed && !budget.isExceeded(BYTES_PER_OPERATION * txns.length) ? accessesOf(txns) : undefined;
   if (!accesses) return undefined;
