@@ -169,7 +169,7 @@ export class RecoveryCheck {
     const since = Math.max(healedAt(), began - EARLIER_NS, 0);
     const limit = since + RECOVERY_SECONDS * 1e9;
     const declineIn = (stretch: Stretch): Decline | undefined =>
-      system.limits?.slowdown === 'any' ? undefined : steady.declineIn(stretch);
+      system.limits?.slowdown === 'any' ? undefined : steady.declineIn(stretch, !workload.hasProperties);
     const problemIn = (late: Stretch, decline = declineIn(late)): string | undefined => {
       if (late.outages > 0)
         return `errors still occurred. ${quote(late.outage)}. If it is normal, declare ${declarationOf(late.outage)}`;

@@ -85,6 +85,20 @@ test.for([true, false])(
   },
 );
 
+test('a store whose control was brief need only keep a quarter of its answers', () => {
+  const declines = (before: Behavior, after: Behavior): boolean => {
+    const steady = counted(before, after);
+    return steady.declineIn(steady.since(0), true) !== undefined;
+  };
+  const brief: Behavior = () => ({ invokedAt: 0, endedAt: 1e6 });
+  const long: Behavior = ({ i }) => ({ invokedAt: i * 2e7, endedAt: i * 2e7 });
+  expect([declines(brief, oneIn(2)), declines(brief, () => REFUSED), declines(long, oneIn(2))]).toEqual([
+    false,
+    true,
+    true,
+  ]);
+});
+
 test('a timeout is no outage if a late answer follows', () => {
   const steady = counted(works, ({ i }) => i === 500 && { ending: 'outage' });
   expect(steady.since(0).outages).toBe(1);

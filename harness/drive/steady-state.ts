@@ -10,6 +10,8 @@ export const CONNECT = 'connect';
 
 /** A share of failures has risen if it is this much higher than in the control, and its odds are this many times higher. */
 const RISE = { share: 0.05, odds: 4 };
+/** A briefer control may have missed a store's periodic refusals, so only this fraction of its share of answers must be kept. */
+const BRIEF = { ns: 2e9, kept: 0.25 };
 /** A rise counts if chance explains it with less than this probability, or if no call at all was answered. */
 const SUSPICIOUS = 0.02;
 /** An answer counts as a failure if it takes this long, and this many times as long as the slowest one of the control. */
@@ -107,6 +109,8 @@ export class SteadyState {
   /** For each key, the writes that have been refused since the latest one that was answered. */
   readonly #series = new Map<Key, Tally & { from: number; to: number }>();
   #ofAllKeys = NO_CALLS;
+  #controlBegan = 0;
+  #controlEnded = 0;
   #now = 0;
   #writtenAt = -Infinity;
   #healedAt = -Infinity;
@@ -138,7 +142,8 @@ export class SteadyState {
     const failures = Number(!isAnswer && ending !== 'surprise');
     if (!wasDisturbed && this.#control.operations < CONTROL.operations) {
       this.#control.count(name, node, 1, failures);
-      if (access) this.#control.operations++;
+      if (access && this.#control.operations++ === 0) this.#controlBegan = endedAt;
+      this.#controlEnded = endedAt;
       if (isAnswer) this.#slowest.set(name, Math.max(ns, this.#slowest.get(name) ?? 0));
     }
     // If an early fault has left a kind of call out of the control, its first answer at least shows that it can work.
@@ -209,14 +214,19 @@ export class SteadyState {
    * compared by their rank, because a role may have moved from one to another. A key whose writes all fail counts
    * too, even when the workload has moved on from it.
    */
-  declineIn({ tallies }: Stretch): Decline | undefined {
+  declineIn({ tallies }: Stretch, isStore = false): Decline | undefined {
+    const isLenient = isStore && this.#controlEnded - this.#controlBegan < BRIEF.ns;
     const ranked = (byNode: ReadonlyMap<string, Tally>) =>
       [...byNode].toSorted(([, a], [, b]) => shareOf(a) - shareOf(b));
     const declines = [...this.#control.tallies].flatMap(([name, before]) => {
       const [now, usual] = [tallies.get(name) ?? new Map<string, Tally>(), ranked(before)];
+      const compare = (where: string, late: Tally, early?: Tally): Decline[] =>
+        isLenient && early && 1 - shareOf(late) > BRIEF.kept * (1 - shareOf(early))
+          ? []
+          : declineOf(name, where, late, early);
       return [
-        ...ranked(now).flatMap(([node, tally], i) => declineOf(name, ` at ${node}`, tally, usual[i]?.[1])),
-        ...declineOf(name, '', sum(now.values()), sum(before.values())),
+        ...ranked(now).flatMap(([node, tally], i) => compare(` at ${node}`, tally, usual[i]?.[1])),
+        ...compare('', sum(now.values()), sum(before.values())),
       ];
     });
     return [...declines, ...this.#lockedKeys].toSorted((a, b) => a.chance - b.chance)[0];
