@@ -19,7 +19,7 @@ const agreeTimeoutMs = 30_000;
 
 /** The members of the cluster during one run. Only a node whose membership a fault has asked to change is ever replaced. */
 export interface RunMembers extends Members {
-  /** Makes each such node a voter again, in case that a request has taken effect late. The other nodes must be running. */
+  /** Makes those nodes voters again, in case a request has taken effect late. The other nodes must be running. */
   restore(note: FaultContext['note']): Promise<void>;
   /**
    * Returns a clause about a node that does not list every node as a voter, or undefined if there is none. Nodes that do not
