@@ -3,6 +3,7 @@ import type { Key, Operations, Outcome } from 'knossos-js';
 import type { Call, CallEnding, Client } from '../client.ts';
 import { ClientFailure, EnvironmentError, UsageError } from '../errors.ts';
 import { noAnswerIn } from '../support/error-kinds.ts';
+import { isNotApplied } from '../support/inspect-error.ts';
 import type { Phase } from '../record/plan.ts';
 import type { Random } from '../random.ts';
 import type { Recorder } from '../record/recorder.ts';
@@ -14,7 +15,7 @@ import { ClientMistakes, type ClientMistakesOptions } from './client-mistakes.ts
 import { ClientNodes } from './client-nodes.ts';
 import { ClientRequests } from './client-control.ts';
 import { ClientWorker, type ClientOptions } from './client-worker.ts';
-import { ClientCall, isNotApplied, Operation } from './operation.ts';
+import { ClientCall, Operation } from './operation.ts';
 import { LateAnswers } from './late-answers.ts';
 import { EventLoopMonitor, type LoopDelay } from './event-loop-monitor.ts';
 import type { BusyPeriod } from './machine-monitor.ts';
@@ -399,13 +400,13 @@ export class Load {
       });
     };
     const onOpen = (): void => {
-      this.#errors.connected();
+      this.#errors.succeeded(CONNECT);
       track('answer');
       this.#request.programs?.started(worker);
       this.#onIdle(worker);
     };
     worker.open(onOpen, (error) => {
-      this.#countError('connect', error);
+      this.#countError(CONNECT, error);
       const { name } = worker.node;
       // The failures of a client program are reported with its output instead.
       if (!this.#request.programs) this.#errors.notConnected(name, error);

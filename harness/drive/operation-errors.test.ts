@@ -38,7 +38,7 @@ test('a run is hopeless if a client method always throws the same exception', ()
 
 test('a run is hopeless if all operations fail alike for seconds, unless a fault may be the reason', () => {
   const fail = (errors: OperationErrors): OperationErrors => {
-    errors.connected();
+    errors.succeeded('connect');
     repeat(60, (i) => errors.failed(i % 2 === 0 ? 'read' : 'write', new Error(`no route to x${i}`)));
     return errors;
   };

@@ -1,15 +1,15 @@
 import type { CallDetails, CallEnding } from '../client.ts';
-import { soundsLikeDamage } from '../support/error-kinds.ts';
-import { isMistake, isViolation, withCauses } from '../support/inspect-error.ts';
+import type { AnnotationNamed } from '../record/annotations.ts';
+import { kindOfError, soundsLikeDamage } from '../support/error-kinds.ts';
+import { isMistake, isNotApplied, isViolation, withCauses } from '../support/inspect-error.ts';
 import type { Time } from '../time.ts';
-import { isNotApplied } from './operation.ts';
 import { explain, messageOf } from './timeout.ts';
 import { CONNECT } from './steady-state.ts';
 
 /** A run is aborted if this many calls fail in the same way, and the system has had this long to start. */
 const HOPELESS = { calls: 50, ns: 5e9 };
 /** These limits are needed because messages may contain unique IDs. */
-const MOST = { kinds: 100, lines: 5, messages: 5000 };
+const MOST = { kinds: 500, lines: 5, messages: 5000 };
 /** Matches the codes with which Node and `fetch` report that a connection could not be opened or was lost. */
 const CONNECTION_FAILURE = /^(ECONN|EPIPE$|ETIMEDOUT$|E(HOST|NET)UNREACH$|ENOTFOUND$|EAI_AGAIN$|UND_ERR_)/;
 
@@ -23,65 +23,47 @@ export function endingOfError(error: unknown): CallEnding {
     : 'outage';
 }
 
-/** An error that the history does not show. It happened between `time` and `until`, which are in nanoseconds. */
-interface HiddenError {
-  /** The name of the operation, or `connect`. */
-  readonly what: string;
-  readonly node: string;
-  readonly time: number;
-  readonly until: number;
-  readonly message: string;
-}
+/** An error that the history does not show, as the annotation that ends the run records it. */
+type HiddenError = NonNullable<NonNullable<AnnotationNamed<'phase'>['details']>['hiddenErrors']>[number];
 
+/** The errors of one operation whose messages differ only in numbers and ids. */
 interface ErrorCount {
+  readonly f: string;
   /** The first message of this kind. For a mistake in the user's code, it includes the source location. */
   readonly message: string;
   readonly isMistake: boolean;
   count: number;
 }
 
-interface OperationCount {
-  ok: number;
-  failed: number;
-  /** The operation's errors, grouped by message. Numbers in the messages are ignored for the grouping. */
-  readonly errors: Map<string, ErrorCount>;
-}
-
 /** Collects what the history cannot tell about errors, and notices a run that cannot succeed. */
 export class OperationErrors {
   readonly #time: Pick<Time, 'now'>;
   readonly #began: number;
-  readonly #operations = new Map<string, OperationCount>();
+  /** The names of the operations that have ever succeeded. */
+  readonly #working = new Set<string>();
+  readonly #counts = new Map<string, ErrorCount>();
   readonly #unexpected = new Set<string>();
   readonly #routine = new Set<string>();
   readonly #hidden: HiddenError[] = [];
   readonly #violating = new Set<string>();
   /** The messages of the surprises, each with the status of its response. */
   readonly #surprises = new Map<string, number | undefined>();
-  #ok = 0;
 
   constructor(time: Pick<Time, 'now'>) {
     this.#time = time;
     this.#began = time.now();
   }
 
-  connected(): void {
-    this.#countOf(CONNECT).ok++;
-  }
-
   succeeded(f: string): void {
-    this.#ok++;
-    this.#countOf(f).ok++;
+    this.#working.add(f);
   }
 
   failed(f: string, error: unknown): void {
-    const operation = this.#countOf(f);
-    operation.failed++;
-    const kind = messageOf(error).replace(/\d+/g, '0');
-    const known = operation.errors.get(kind);
+    const kind = `${f} ${kindOfError(messageOf(error))}`;
+    const known = this.#counts.get(kind);
     if (known) known.count++;
-    else if (operation.errors.size < MOST.kinds)
-      operation.errors.set(kind, { message: explain(error), isMistake: isMistake(error), count: 1 });
+    else if (this.#counts.size < MOST.kinds)
+      this.#counts.set(kind, { f, message: explain(error), isMistake: isMistake(error), count: 1 });
   }
 
   /** Notes the class of an error that a client threw. `isFail` says whether the operation is recorded as `fail`. */
@@ -139,17 +121,16 @@ export class OperationErrors {
    * have failed in the same way. The second condition is ignored if `mayBeFault` is true.
    */
   hopeless(mayBeFault: boolean): string | undefined {
-    for (const [f, { ok, failed, errors }] of this.#operations) {
-      const [error] = errors.values();
-      if (ok === 0 && failed >= HOPELESS.calls && errors.size === 1 && error?.isMistake)
-        return `the first ${failed} calls of the client’s ${f} all failed: ${error.message}`;
-    }
-    if (mayBeFault || this.#ok > 0) return undefined;
-    const operations = [...this.#operations];
-    const failed = operations.reduce((sum, [, operation]) => sum + operation.failed, 0);
-    const isAlike = operations.every(([, { errors }]) => errors.size <= 1);
-    if (!isAlike || failed < HOPELESS.calls) return undefined;
-    if (this.#time.now() - this.#began < HOPELESS.ns) return undefined;
+    const failing = [...this.#counts.values()].filter(({ f }) => !this.#working.has(f));
+    const isOnlyKind = (one: ErrorCount): boolean =>
+      !failing.some((other) => other !== one && other.f === one.f);
+    const broken = failing.find((one) => one.isMistake && one.count >= HOPELESS.calls && isOnlyKind(one));
+    if (broken)
+      return `the first ${broken.count} calls of the client’s ${broken.f} all failed: ${broken.message}`;
+    if (mayBeFault || this.#working.values().some((f) => f !== CONNECT)) return undefined;
+    const failed = failing.reduce((sum, { count }) => sum + count, 0);
+    const isEnough = failed >= HOPELESS.calls && this.#time.now() - this.#began >= HOPELESS.ns;
+    if (!isEnough || !failing.every(isOnlyKind)) return undefined;
     return `the first ${failed} operations all failed: ${this.lines.join('; ')}`;
   }
 
@@ -158,21 +139,10 @@ export class OperationErrors {
    * programming errors in client methods, such as a `TypeError`, and all errors of operations that never succeeded.
    */
   get lines(): readonly string[] {
-    return [...this.#operations]
-      .flatMap(([f, { ok, errors }]) =>
-        [...errors.values()]
-          .filter((error) => ok === 0 || error.isMistake)
-          .map(({ count, message }) => ({ count, line: `${count} × ${f}: ${message}` })),
-      )
+    return [...this.#counts.values()]
+      .filter((error) => error.isMistake || !this.#working.has(error.f))
       .toSorted((a, b) => b.count - a.count)
       .slice(0, MOST.lines)
-      .map(({ line }) => line);
-  }
-
-  #countOf(f: string): OperationCount {
-    let operation = this.#operations.get(f);
-    if (operation === undefined)
-      this.#operations.set(f, (operation = { ok: 0, failed: 0, errors: new Map() }));
-    return operation;
+      .map(({ f, count, message }) => `${count} × ${f}: ${message}`);
   }
 }

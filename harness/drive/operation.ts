@@ -134,11 +134,3 @@ export class ClientCall implements Call {
     (this.#operation.forms ??= new Set()).add(name);
   }
 }
-
-/**
- * Returns whether an error is a `NotApplied` error. It is recognized by its name, because a user's file may import
- * another copy of this package.
- */
-export function isNotApplied(error: unknown): boolean {
-  return error instanceof Error && error.name === 'NotApplied';
-}

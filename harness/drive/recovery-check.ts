@@ -35,8 +35,7 @@ const ADVICE =
 const ACCEPT =
   '. If a status is a proper answer, as when an item has sold out, list it in the request’s `accept`';
 
-type StretchSize = (typeof STRETCH)['usual'];
-/** Generates load until `watch` has ended, and resolves with its result. */
+/** Generates load until `watch` and the last operation have ended, and resolves with the result of `watch`. */
 type WithLoad = (watch: () => Promise<boolean>) => Promise<boolean>;
 
 const quote = (message: string): string => `One failure was “${message.slice(0, 200)}”`;
@@ -74,10 +73,8 @@ export class RecoveryCheck {
   readonly #names = new Set<string>();
   /** For each node, the time at which each kind of write last succeeded while the node was down. */
   readonly #withoutNode = new Map<string, Map<string, number>>();
-  /** True if the workload has no more operations. */
-  #exhausted = false;
-  /** True if a node did not come back after an outage, so that the next one might cost the majority. */
-  #hasLostNode = false;
+  /** True if the workload has no more operations, or if a node is lost, so that another outage might cost the majority. */
+  #mustStop = false;
   /** True if a client program failed or hung during a period in which no write succeeded. */
   #mayBeClient = false;
 
@@ -132,26 +129,21 @@ export class RecoveryCheck {
       isStore && plan.faults.length > 0 && (this.#writes > 0 || steady.failedWrites >= LEAST_FAILED_WRITES);
     // The verdict already says so if no action has ever succeeded, or no write although there were no faults.
     if (this.#writes === 0 && steady.failedWrites > 0 && !mustWrite) return;
-    const load: WithLoad = (watch) => this.#withLoad(phase, source, watch);
-    const [began, seconds] = [time.now(), this.#extended(RECOVERY_SECONDS)];
+    const [load, began, seconds] = [
+      this.#loadOf(phase, source),
+      time.now(),
+      this.#extended(RECOVERY_SECONDS),
+    ];
     if (mustWrite && !(await load(() => this.#acknowledgesWrite(seconds))))
       return this.recordFailure(`no write succeeded within ${seconds} s after all faults were healed`);
     const outages = plan.outages && mustWrite && !system.needsEveryNode ? await this.#nodesToKill() : [];
     // A shrunk run should have as few operations as possible.
-    const size = (isThorough: boolean): StretchSize | undefined =>
-      phase.operations ? undefined : STRETCH[isThorough ? 'thorough' : 'usual'];
+    const sizes = phase.operations ? undefined : STRETCH;
+    const isThorough = !isStore || workload.callbacks || (plan.outages && outages.length === 0);
     // The outages come second, because a restart would cure whatever the faults have left broken in a node's memory.
-    const isSteady = await this.#becomesSteady(
-      load,
-      began,
-      size(!isStore || workload.callbacks !== undefined || (plan.outages === true && outages.length === 0)),
-    );
-    const toleratesOutages = async (): Promise<boolean> => {
-      for (const node of outages) if (!(await this.#toleratesLossOf(node))) return false;
-      return true;
-    };
-    if (outages.length > 0 && this.#canGoOn && (await load(toleratesOutages)) && isSteady)
-      await this.#becomesSteady(load, time.now(), size(true));
+    const isSteady = await this.#becomesSteady(load, began, isThorough ? sizes?.thorough : sizes?.usual);
+    if (outages.length > 0 && this.#canGoOn && (await load(() => this.#toleratesLossOf(outages))) && isSteady)
+      await this.#becomesSteady(load, time.now(), sizes?.thorough);
     const { deadNode } = steady;
     if (deadNode)
       this.#doubt(
@@ -163,7 +155,7 @@ export class RecoveryCheck {
    * Runs the load until its latest stretch is steady, and records a problem if that does not happen in time. A stretch is at
    * least the later half of the time that Labrys has waited, so that a rare failure cannot slip through by waiting.
    */
-  async #becomesSteady(load: WithLoad, began: number, least?: StretchSize): Promise<boolean> {
+  async #becomesSteady(load: WithLoad, began: number, least?: typeof STRETCH.usual): Promise<boolean> {
     const { workload, system, steady, healedAt, time } = this.#request;
     const { operations = 0, ns = 0 } = (healedAt() > -Infinity && least) || {};
     const since = Math.max(healedAt(), began - EARLIER_NS, 0);
@@ -171,8 +163,9 @@ export class RecoveryCheck {
     const declineIn = (stretch: Stretch): Decline | undefined =>
       system.limits?.slowdown === 'any' ? undefined : steady.declineIn(stretch, !workload.hasProperties);
     const problemIn = (late: Stretch, decline = declineIn(late)): string | undefined => {
-      if (late.outages > 0)
-        return `errors still occurred. ${quote(late.outage)}. If it is normal, declare ${declarationOf(late.outage)}`;
+      const { failures, message } = late.outages;
+      if (failures > 0)
+        return `errors still occurred. ${quote(message)}. If it is normal, declare ${declarationOf(message)}`;
       return decline && decline.chance < CERTAIN
         ? `${decline.what}. ${quote(decline.message)}. ${ADVICE}${workload.hasProperties ? ACCEPT : ''}`
         : undefined;
@@ -186,7 +179,7 @@ export class RecoveryCheck {
       const isLongEnough = stretch.operations >= operations || now >= healedAt() + ns;
       // An action or a script may take a long time, whereas a store's workload may stop using an operation.
       const isComplete = !(workload.hasProperties && least && steady.hasUntried && now < limit);
-      return isLongEnough && isComplete && stretch.outages === 0 && declineIn(stretch) === undefined;
+      return isLongEnough && isComplete && stretch.outages.failures === 0 && declineIn(stretch) === undefined;
     };
     // A request that hangs becomes an outage only at its deadline, which may pass while the load is ending.
     while (!isDecided()) if (!(await load(() => this.#until(isDecided)))) return false;
@@ -196,29 +189,21 @@ export class RecoveryCheck {
     return problem === undefined;
   }
 
-  /** Implements {@link WithLoad}. It resolves only when the last operation has ended too. */
-  async #withLoad(
-    phase: Phase,
-    source: OperationGenerator<Operations>,
-    watch: () => Promise<boolean>,
-  ): Promise<boolean> {
+  #loadOf({ perSecond }: Phase, source: OperationGenerator<Operations>): WithLoad {
     const { plan, time, runLoad, stopLoad } = this.#request;
-    let ended = false;
-    const load = runLoad(
-      { name: 'main', perSecond: phase.perSecond, faultsAllowed: false },
-      {
-        next: (turn) => (ended ? 'done' : source.next(turn)),
-        ...(source.observe && { observe: (event) => source.observe?.(event) }),
-      },
-    ).finally(() => (this.#exhausted = !ended));
-    try {
-      return await watch();
-    } finally {
-      ended = true;
-      // A client that cannot connect never asks for an operation, so it never learns that the load has ended.
-      const timer = time.after(plan.deadlineMs + ENDING_MS, stopLoad);
-      await load.finally(() => timer.cancel());
-    }
+    const observe = source.observe && { observe: source.observe.bind(source) };
+    return async (watch) => {
+      let ended = false;
+      const next: typeof source.next = (turn) => (ended ? 'done' : source.next(turn));
+      const running = runLoad({ name: 'main', perSecond, faultsAllowed: false }, { next, ...observe });
+      const load = running.finally(() => (this.#mustStop ||= !ended));
+      return await watch().finally(() => {
+        ended = true;
+        // A client that cannot connect never asks for an operation, so it never learns that the load has ended.
+        const timer = time.after(plan.deadlineMs + ENDING_MS, stopLoad);
+        return load.finally(() => timer.cancel());
+      });
+    };
   }
 
   /** Waits until a condition holds, but at most for the given time. Returns false if the load cannot go on. */
@@ -234,7 +219,7 @@ export class RecoveryCheck {
 
   get #canGoOn(): boolean {
     const { signal, endOfLoad, isFutile } = this.#request;
-    return !signal.aborted && !isFutile?.() && !endOfLoad?.aborted && !this.#exhausted && !this.#hasLostNode;
+    return !signal.aborted && !isFutile?.() && !endOfLoad?.aborted && !this.#mustStop;
   }
 
   /**
@@ -259,55 +244,44 @@ export class RecoveryCheck {
     return all.filter(({ name }) => known.has(name) || leaders?.every(({ node }) => node !== name));
   }
 
-  /** Returns whether the others serve while this node is down. If not, although they can, it records a violation. */
-  async #toleratesLossOf(node: Node): Promise<boolean> {
-    const { traits } = this.#request;
+  /** Returns whether the others serve while each of these nodes is down. If not, although they can, it records a violation. */
+  async #toleratesLossOf([node, ...rest]: readonly Node[]): Promise<boolean> {
+    if (node === undefined) return true;
+    const { traits, cluster } = this.#request;
     const before = this.#dispensable.get(node.name);
     const seconds = this.#extended(before === undefined ? OUTAGE_SECONDS.unknown : OUTAGE_SECONDS.known);
-    if (await this.#servesWithout(node, seconds)) return true;
+    const serves = (): Promise<boolean> => this.#servesWithout(node, seconds);
     // On real machines, try a second time, because another node may still have been catching up.
-    if (!traits.hasVirtualTime && (await this.#servesWithout(node, seconds))) return true;
+    if ((await serves()) || (!traits.hasVirtualTime && (await serves())))
+      return await this.#toleratesLossOf(rest);
+    // The nodes are restarted one at a time, because some systems keep their data only in memory.
+    if (before === undefined) for (const one of cluster.nodes) await this.#servesWithout(one);
+    const what = `after all faults were healed, the other nodes acknowledged no write for ${seconds} s while ${node.name} was down`;
     const how =
-      before !== undefined
-        ? `although they had done so at ${(before / 1e9).toFixed(3)} s`
-        : (await this.#restartAll(), await this.#servesWithout(node, seconds))
-          ? 'but resumed after all nodes had been restarted'
-          : undefined;
-    if (how !== undefined && this.#canGoOn)
-      this.#annotate(
-        'lasting damage',
-        `after all faults were healed, the other nodes acknowledged no write for ${seconds} s while ${node.name} was down, ${how}`,
-      );
+      before === undefined
+        ? 'but resumed after all nodes had been restarted'
+        : `although they had done so at ${(before / 1e9).toFixed(3)} s`;
+    if ((before !== undefined || (await serves())) && this.#canGoOn)
+      this.#annotate('lasting damage', `${what}, ${how}`);
     return false;
   }
 
-  /** Kills a node, and returns whether the other nodes acknowledge a write in time. */
-  async #servesWithout(node: Node, seconds: number): Promise<boolean> {
-    let serves = true;
-    await this.#withOutage(node, async () => (serves = await this.#acknowledgesWrite(seconds)));
-    return serves;
-  }
-
-  /** Restarts all nodes. They are restarted one at a time, because some systems keep their data only in memory. */
-  async #restartAll(): Promise<void> {
-    for (const node of this.#request.cluster.nodes) await this.#withOutage(node);
-  }
-
-  /** Kills a node, waits for `meanwhile`, and restarts the node. It does nothing if the check cannot go on. */
-  async #withOutage(node: Node, meanwhile?: () => Promise<unknown>): Promise<void> {
+  /** Kills a node and restarts it. If `seconds` is given, returns whether the others acknowledged a write in that time. */
+  async #servesWithout(node: Node, seconds?: number): Promise<boolean> {
     const { nemesis, signal, time } = this.#request;
-    if (!this.#canGoOn) return;
+    if (!this.#canGoOn) return true;
     const restart = await nemesis.takeDown(node);
-    await meanwhile?.();
+    const serves = seconds === undefined || (await this.#acknowledgesWrite(seconds));
     const failure = await restart();
-    if (failure === undefined || signal.aborted) return await time.sleep(CATCH_UP_MS, signal).catch(() => {});
-    this.#hasLostNode = true;
-    const what = `${node.name} did not come back after a planned kill (${failure})`;
-    // A lost machine says nothing about the system.
-    await node.state().then(
-      () => this.recordFailure(what),
-      () => this.#doubt(what),
-    );
+    if (failure === undefined || signal.aborted) await time.sleep(CATCH_UP_MS, signal).catch(() => {});
+    else {
+      this.#mustStop = true;
+      const what = `${node.name} did not come back after a planned kill (${failure})`;
+      // A lost machine says nothing about the system.
+      if (await node.state().catch(() => false)) this.recordFailure(what);
+      else this.#doubt(what);
+    }
+    return serves;
   }
 
   /** Extends a time limit if the system has slow elections or the machine is busy. */

@@ -101,9 +101,9 @@ test('a store whose control was brief need only keep a quarter of its answers', 
 
 test('a timeout is no outage if a late answer follows', () => {
   const steady = counted(works, ({ i }) => i === 500 && { ending: 'outage' });
-  expect(steady.since(0).outages).toBe(1);
+  expect(steady.since(0).outages.failures).toBe(1);
   steady.addLateAnswer(5e9, 5e9 + 1e6);
-  expect(steady.since(0).outages).toBe(0);
+  expect(steady.since(0).outages.failures).toBe(0);
 });
 
 test.for([true, false])(

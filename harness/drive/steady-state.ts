@@ -51,43 +51,37 @@ export interface Decline {
   readonly chance: number;
 }
 
-type Tally = { -readonly [Count in keyof Share]: number } & { message: string };
+/** Some calls, with the message of a recent failure among them. */
+type Tally = Share & { readonly message: string };
 const NO_CALLS: Tally = { calls: 0, failures: 0, message: '' };
-const sum = (tallies: Iterable<Tally>): Tally =>
-  [...tallies].reduce(
-    (a, b) => ({
-      calls: a.calls + b.calls,
-      failures: a.failures + b.failures,
-      message: b.message || a.message,
-    }),
-    NO_CALLS,
-  );
+const oneCall = (isFailure: boolean, message = ''): Tally => ({
+  calls: 1,
+  failures: Number(isFailure),
+  message,
+});
+const plus = (a: Tally, b: Tally): Tally => ({
+  calls: a.calls + b.calls,
+  failures: a.failures + b.failures,
+  message: b.failures > 0 ? b.message : a.message,
+});
+const sum = (tallies: Iterable<Tally>): Tally => [...tallies].reduce(plus, NO_CALLS);
 const shareOf = ({ calls, failures }: Share): number => failures / calls;
 
 /** The calls of one period, counted by their name and their node. */
 export class Stretch {
   readonly tallies = new Map<string, Map<string, Tally>>();
   operations = 0;
-  outages = 0;
-  outage = '';
+  outages = NO_CALLS;
 
-  count(name: string, node: string, calls: number, failures: number, message = ''): void {
+  count(name: string, node: string, tally: Tally): void {
     const byNode = this.tallies.get(name) ?? new Map<string, Tally>();
-    const tally = byNode.get(node) ?? { calls: 0, failures: 0, message };
-    if (tally.calls === 0) this.tallies.set(name, byNode.set(node, tally));
-    tally.calls += calls;
-    tally.failures += failures;
-    if (failures > 0) tally.message = message;
+    this.tallies.set(name, byNode.set(node, plus(byNode.get(node) ?? NO_CALLS, tally)));
   }
 
-  add({ tallies, operations, outages, outage }: Stretch): this {
-    for (const [name, byNode] of tallies)
-      for (const [node, { calls, failures, message }] of byNode)
-        this.count(name, node, calls, failures, message);
+  add({ tallies, operations, outages }: Stretch): void {
+    for (const [name, byNode] of tallies) for (const [node, tally] of byNode) this.count(name, node, tally);
     this.operations += operations;
-    this.outages += outages;
-    if (outages > 0) this.outage = outage;
-    return this;
+    this.outages = plus(this.outages, outages);
   }
 }
 
@@ -137,34 +131,32 @@ export class SteadyState {
     if (access === 'write' && isAnswer && !this.#hasWritten) this.restartControl();
     this.#hasWritten ||= access === 'write' && isAnswer;
     if (access && (isAnswer || this.#triedAt.has(name))) this.#triedAt.set(name, invokedAt);
-    if (!access && (isAnswer || isUndeclared)) this.#whole.count(name, node, 1, Number(!isAnswer), message);
+    if (!access && (isAnswer || isUndeclared)) this.#whole.count(name, node, oneCall(!isAnswer, message));
     // A surprise prevents a pass anyway, so it is no reason to wait.
-    const failures = Number(!isAnswer && ending !== 'surprise');
+    const call = oneCall(!isAnswer && ending !== 'surprise', message);
     if (!wasDisturbed && this.#control.operations < CONTROL.operations) {
-      this.#control.count(name, node, 1, failures);
+      this.#control.count(name, node, call);
       if (access && this.#control.operations++ === 0) this.#controlBegan = endedAt;
       this.#controlEnded = endedAt;
       if (isAnswer) this.#slowest.set(name, Math.max(ns, this.#slowest.get(name) ?? 0));
     }
     // If an early fault has left a kind of call out of the control, its first answer at least shows that it can work.
-    if (isAnswer && !this.#control.tallies.has(name)) this.#control.count(name, node, 1, 0);
+    if (isAnswer && !this.#control.tallies.has(name)) this.#control.count(name, node, call);
     const slice = this.#sliceOf(invokedAt, endedAt);
     if (slice === undefined) return;
     const isSlow = isAnswer && ns > SLOW.ns && ns > SLOW.factor * (this.#slowest.get(name) ?? Infinity);
-    const failure = isSlow ? `the response took ${Math.ceil(ns / 1e6)} ms` : message;
-    slice.count(name, node, 1, isSlow ? 1 : failures, failure);
+    slice.count(name, node, isSlow ? oneCall(true, `the response took ${Math.ceil(ns / 1e6)} ms`) : call);
     if (access) slice.operations++;
     this.#now = endedAt;
-    if (key !== undefined) this.#addWrite(key, ending, message ?? '');
+    if (key !== undefined) this.#addWrite(key, ending, call.message);
     // Without a fault, an outage prevents a pass anyway. Only a timeout may yet turn out to be a slow answer.
-    if (ending !== 'outage' || !(wasDisturbed || isNoAnswer(message ?? ''))) return;
-    slice.outages++;
-    slice.outage = message ?? '';
+    if (ending === 'outage' && (wasDisturbed || isNoAnswer(call.message)))
+      slice.outages = plus(slice.outages, call);
   }
 
   #addWrite(key: Key, ending: CallEnding, message: string): void {
     if (ending === 'answer') this.#writtenAt = this.#now;
-    this.#ofAllKeys = sum([this.#ofAllKeys, { calls: 1, failures: Number(ending === 'refusal'), message }]);
+    this.#ofAllKeys = plus(this.#ofAllKeys, oneCall(ending === 'refusal', message));
     // A refusal says nothing about its key while no key accepts writes.
     if (ending === 'answer' || this.#now > this.#writtenAt + LOCKED.idleNs)
       return void this.#series.delete(key);
@@ -176,7 +168,7 @@ export class SteadyState {
   /** Notes that an operation that had passed its deadline has been answered, so that it was only slow. */
   addLateAnswer(invokedAt: number, deadline: number): void {
     const slice = this.#sliceOf(invokedAt, deadline);
-    if (slice && slice.outages > 0) slice.outages--;
+    if (slice?.outages.failures) slice.outages = { ...slice.outages, failures: slice.outages.failures - 1 };
   }
 
   #sliceOf(invokedAt: number, endedAt: number): Stretch | undefined {

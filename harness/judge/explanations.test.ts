@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Annotation } from '../record/annotations.ts';
 import { noAnswerIn } from '../support/error-kinds.ts';
-import { Explanations, groupsOf } from './explanations.ts';
+import { groupsOf } from './explanations.ts';
 import { judgeErrors } from './judge-errors.ts';
 import { overloadIn, starvationFindings } from './overload.ts';
 import {
@@ -14,18 +14,17 @@ import {
 
 interface Given extends SmallRun {
   readonly end?: Extract<Annotation, { name: 'phase' }>['details'];
-  readonly requires?: ConstructorParameters<typeof Explanations>[1];
+  readonly requires?: Parameters<typeof judgeErrors>[2]['requires'];
 }
 
 /** Judges a run of 60 s whose first write succeeds at once. Returns the numbers of unexplained and violating errors. */
-function judged({ operations = [], annotations = [], faults = [], end = {}, requires }: Given): string {
+function judged({ operations = [], annotations = [], faults = [], end = {}, requires = {} }: Given): string {
   const run = historyOfSmallRun({
     operations: [{ at: 0 }, ...operations],
     annotations: [[0, 'phase', 'main'], ...annotations, [60, 'phase', 'end', { details: end }]],
     faults,
   });
-  const explanations = new Explanations(run.annotations, requires);
-  const found = judgeErrors(run.history, run.annotations, explanations, { deadlineMs: 3000 });
+  const found = judgeErrors(run.history, run.annotations, { deadlineMs: 3000, requires });
   return `${found.unexplained.length} ${found.violations.length}`;
 }
 

@@ -1,22 +1,11 @@
 /** Decides which errors the faults or the system's declarations excuse. docs/reference/verdicts.md states the same rules. */
 import type { Disturbance } from 'knossos-js';
-import { AFTERMATH_NS, isCloseTo } from 'knossos-js/authoring';
-import {
-  annotationsNamed,
-  restartAfter,
-  type Annotation,
-  type AnnotationNamed,
-} from '../record/annotations.ts';
+import { AFTERMATH_NS } from 'knossos-js/authoring';
+import { annotationsNamed, restartAfter, type Annotation } from '../record/annotations.ts';
 import type { Plan } from '../record/plan.ts';
 import { disturbingFaults, recordedFaults } from '../record/recorded-faults.ts';
 import type { ErrorGroup } from '../record/result.ts';
-import {
-  aftermathOf,
-  declarationOf,
-  isNoAnswer,
-  kindOfError,
-  soundsLikeDamage,
-} from '../support/error-kinds.ts';
+import { aftermathOf, declarationOf, kindOfError, soundsLikeDamage } from '../support/error-kinds.ts';
 import type { Finding } from './finding.ts';
 import { count, moment, plural } from './operation-phrases.ts';
 import { describeOverload, type Overload } from './overload.ts';
@@ -36,7 +25,7 @@ export interface Mishap {
 /** The maximum time that Labrys takes to detect a crash, in nanoseconds. */
 const CRASH_NOTICED = 5e9;
 /** How long errors may continue after the machine has stalled or the simulation has delayed something, in nanoseconds. */
-const AFTER_STALL_NS = 3e9;
+export const AFTER_STALL_NS = 3e9;
 const [MAX_MESSAGE, MAX_GROUPS] = [200, 10];
 
 /**
@@ -79,71 +68,24 @@ export function disturbancesIn(annotations: readonly Annotation[], electionSecon
   return [...faults, ...crashes, ...repairs, ...delays];
 }
 
-/** Knows everything in one run that can excuse a {@link Mishap}. */
-export class Explanations {
-  /** The period in which outages are allowed. It is empty if nothing has disturbed the nodes. */
-  readonly #disturbed = { from: Infinity, to: -Infinity, aftermath: 0 };
-  /** The faults that interfered with files. */
-  readonly #ofFiles: readonly Disturbance[];
-  readonly #busy: readonly AnnotationNamed<'busy'>['details'][];
-  readonly #expected: readonly RegExp[];
-  readonly #masked: ReadonlyMap<string, boolean>;
+/** Returns the periods in which faults interfered with files, and so can explain damaged data. */
+export const damageIn = (annotations: readonly Annotation[]): Disturbance[] =>
+  disturbingFaults(recordedFaults(annotations)).flatMap(({ from, to = Infinity, ...fault }) => {
+    // Damage to a file can come to light at any later time. A disk that fails for a while counts too, but a power
+    // failure does not, because a system must survive it.
+    if (fault.outsideFaultModel) return { from: from * 1e9, to: Infinity };
+    return fault.needs?.includes('disk') && fault.leaves !== 'dead' ? { from: from * 1e9, to: to * 1e9 } : [];
+  });
 
-  constructor(
-    annotations: readonly Annotation[],
-    {
-      electionSeconds,
-      expectedErrors = [],
-    }: Pick<Plan['requires'], 'electionSeconds' | 'expectedErrors'> = {},
-  ) {
-    const { maskedErrors = [], recoveryCheckedAt = 0 } =
-      annotationsNamed(annotations, 'phase').at(-1)?.details ?? {};
-    for (const { from, to, aftermath = AFTERMATH_NS } of disturbancesIn(annotations, electionSeconds)) {
-      this.#disturbed.from = Math.min(this.#disturbed.from, from);
-      this.#disturbed.to = Math.max(this.#disturbed.to, to + aftermath, recoveryCheckedAt);
-    }
-    this.#ofFiles = disturbingFaults(recordedFaults(annotations)).flatMap(
-      ({ from, to = Infinity, needs, leaves, outsideFaultModel }) => {
-        // Damage to a file can come to light at any later time. A disk that fails for a while counts too, but a power
-        // failure does not, because a system must survive it.
-        if (outsideFaultModel) return { from: from * 1e9, to: Infinity };
-        return needs?.includes('disk') && leaves !== 'dead' ? { from: from * 1e9, to: to * 1e9 } : [];
-      },
-    );
-    this.#busy = annotationsNamed(annotations, 'busy').map(({ details }) => details);
-    this.#expected = expectedErrors.map(({ source, flags }) => new RegExp(source, flags));
-    this.#masked = new Map(maskedErrors.map(({ message, isExpected }) => [message, isExpected]));
-  }
-
-  /** Returns whether a fault that interferes with files was close enough to explain damaged data. */
-  hasDamageCloseTo(mishap: Mishap): boolean {
-    return this.#ofFiles.some((fault) => isCloseTo(fault, mishap));
-  }
-
-  /**
-   * Returns whether the machine may have caused an outage. A busy machine causes timeouts, unless an operation has gone
-   * without a response for more `deadlines` than the machine was slower. One that stands still can also cause an election.
-   */
-  mayBeMachine(mishap: Mishap, deadlines = 0): boolean {
-    return this.#busy.some(
-      ({ since: from, until: to, slowdown }) =>
-        (slowdown === undefined || (isNoAnswer(mishap.message) && slowdown > deadlines)) &&
-        isCloseTo({ from, to, aftermath: AFTER_STALL_NS }, mishap),
-    );
-  }
-
-  /** Returns whether the system lists this error in its `expectedErrors`. */
-  isExpected(message: string): boolean {
-    return this.#masked.get(message) ?? this.#expected.some((pattern) => message.search(pattern) >= 0);
-  }
-
-  /** Returns whether the faults excuse an outage. */
-  isDuringFaults(mishap: Mishap): boolean {
-    return (
-      (!soundsLikeDamage(mishap.message) && isCloseTo(this.#disturbed, mishap)) ||
-      this.hasDamageCloseTo(mishap)
-    );
-  }
+/** Returns a function that tells whether the system lists an error in its `expectedErrors`. */
+export function expectedIn(
+  annotations: readonly Annotation[],
+  expectedErrors: Plan['requires']['expectedErrors'] = [],
+): (message: string) => boolean {
+  const { maskedErrors = [] } = annotationsNamed(annotations, 'phase').at(-1)?.details ?? {};
+  const masked = new Map(maskedErrors.map(({ message, isExpected }) => [message, isExpected]));
+  const patterns = expectedErrors.map(({ source, flags }) => new RegExp(source, flags));
+  return (message) => masked.get(message) ?? patterns.some((pattern) => message.search(pattern) >= 0);
 }
 
 /** Groups mishaps whose messages differ only in numbers and ids, and returns the ten largest or smallest groups in that order. */
@@ -152,12 +94,8 @@ export function groupsOf(
   first: 'largest' | 'smallest' = 'largest',
 ): ErrorGroup[] {
   const inOrder = mishaps.toSorted((a, b) => a.to - b.to);
-  return [
-    ...Map.groupBy(
-      inOrder,
-      ({ message, surprise }) => `${surprise?.status} ${kindOfError(message)}`,
-    ).values(),
-  ]
+  const kindOf = ({ message, surprise }: Mishap): string => `${surprise?.status} ${kindOfError(message)}`;
+  return [...Map.groupBy(inOrder, kindOf).values()]
     .toSorted((a, b) => (first === 'largest' ? b.length - a.length : a.length - b.length))
     .slice(0, MAX_GROUPS)
     .map((alike) => {
@@ -181,10 +119,9 @@ export function groupsOf(
  */
 export function unexplainedFindings(mishaps: readonly Mishap[], overload?: Overload): Finding[] {
   const damage = mishaps.filter(({ message }) => soundsLikeDamage(message));
-  const worst = [damage, mishaps.filter(({ surprise }) => surprise), mishaps].find(
-    ({ length }) => length > 0,
-  );
-  const [shown] = groupsOf(worst ?? []);
+  const surprises = mishaps.filter(({ surprise }) => surprise);
+  const worst = [damage, surprises].find(({ length }) => length > 0) ?? mishaps;
+  const [shown] = groupsOf(worst);
   if (shown === undefined) return [];
   const isOutage = worst === mishaps;
   const reason = `${plural(mishaps.length, 'error')} occurred that no fault explains`;

@@ -1,23 +1,20 @@
 import type { History } from 'knossos-js';
-import { AFTERMATH_NS } from 'knossos-js/authoring';
+import { AFTERMATH_NS, isCloseTo } from 'knossos-js/authoring';
 import { FAIL, OK } from 'knossos-js/results';
 import { annotationsNamed, type Annotation } from '../record/annotations.ts';
+import type { Plan } from '../record/plan.ts';
 import { isNoAnswer, LATE_ANSWER_NS, MAX_LATE_ANSWER_NS, soundsLikeDamage } from '../support/error-kinds.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { countWithoutEvaluations } from './evaluations.ts';
-import { type Explanations, type Mishap } from './explanations.ts';
+import { AFTER_STALL_NS, damageIn, disturbancesIn, expectedIn, type Mishap } from './explanations.ts';
 
 /** The errors of a run's operations, apart from normal refusals. */
 export interface JudgedErrors {
-  readonly unexplained: readonly Mishap[];
+  readonly unexplained: Mishap[];
   /** The errors that a client threw as a `Violation`, except those that a fault that damages files explains. */
-  readonly violations: readonly Mishap[];
+  readonly violations: Mishap[];
   /** The outages that the faults excuse. */
-  readonly explained: readonly Mishap[];
-}
-
-export interface ErrorOptions extends Partial<Pick<AnyWorkload, 'ignoreLateAnswers' | 'callbacks'>> {
-  readonly deadlineMs: number;
+  readonly explained: Mishap[];
 }
 
 /** How long a node may still report errors after it has first served an operation, in nanoseconds. */
@@ -34,58 +31,68 @@ const MAX_SLOW = { operations: 10, share: 0.1 };
 export function judgeErrors(
   history: History,
   annotations: readonly Annotation[],
-  explanations: Explanations,
-  { deadlineMs, ignoreLateAnswers = [], callbacks }: ErrorOptions,
+  { deadlineMs, requires }: { deadlineMs: number; requires: Partial<Plan['requires']> },
+  { ignoreLateAnswers = [], callbacks }: Pick<AnyWorkload, 'ignoreLateAnswers' | 'callbacks'> = {},
 ): JudgedErrors {
-  const { length, outcome, callTime, returnTime, names, f, nodes, node, errors, error } = history;
+  const { length, outcome, callTime, returnTime, names, f, key, nodes, node, errors, error } = history;
   const phases = annotationsNamed(annotations, 'phase');
   const end = phases.at(-1)?.details ?? {};
   const [unexpected, violating] = [new Set(end.unexpectedErrors), new Set(end.violatingErrors)];
   const routine = new Set(end.routineErrors);
   const surprises = new Map(end.surpriseErrors?.map((one) => [one.message, one]));
-  const isWithdrawn = withdrawalsOf(history, callbacks?.withdrawnBy);
+  // A worker may abandon a job that a client has tried to cancel.
+  const withdrawn = new Set(
+    callbacks ? key.filter((_, id) => names[f[id] as number] === callbacks.withdrawnBy) : [],
+  );
   const start = startOf(history, phases.find(({ what }) => what === 'final')?.time ?? Infinity);
   // In an interrupted run, Labrys has abandoned the operations that ended after the last invocation.
   const stop = annotationsNamed(annotations, 'interrupted')[0] ? (callTime.at(-1) ?? Infinity) : Infinity;
   // Labrys waits for late answers until the final phase begins.
   const waitedUntil = phases.find(({ what }) => what === 'final' || what === 'end')?.time ?? -Infinity;
-  const [unexplained, violations, explained, slow]: [Mishap[], Mishap[], Mishap[], Mishap[]] = [
-    [],
-    [],
-    [],
-    [],
-  ];
+  const [isExpected, damage] = [expectedIn(annotations, requires.expectedErrors), damageIn(annotations)];
+  const busy = annotationsNamed(annotations, 'busy').map(({ details }) => details);
+  // Outages are allowed from the first disturbance until the system has recovered from the last one.
+  const disturbed = { from: Infinity, to: -Infinity, aftermath: 0 };
+  for (const { from, to, aftermath = AFTERMATH_NS } of disturbancesIn(
+    annotations,
+    requires.electionSeconds,
+  )) {
+    disturbed.from = Math.min(disturbed.from, from);
+    disturbed.to = Math.max(disturbed.to, to + aftermath, end.recoveryCheckedAt ?? 0);
+  }
   const mayBeSlow = (mishap: Mishap): boolean => {
-    const deadlineNs = deadlineMs * 1e6;
-    const awaitedNs = ignoreLateAnswers.includes(mishap.what)
-      ? deadlineNs
-      : Math.min(waitedUntil - mishap.from, deadlineNs + MAX_LATE_ANSWER_NS);
-    const wasAwaited = deadlineMs >= LONG_DEADLINE_MS || awaitedNs >= deadlineNs + LATE_ANSWER_NS;
-    return (
-      (isNoAnswer(mishap.message) && !wasAwaited) || explanations.mayBeMachine(mishap, awaitedNs / deadlineNs)
+    const [deadlineNs, isTimeout] = [deadlineMs * 1e6, isNoAnswer(mishap.message)];
+    const lateNs = ignoreLateAnswers.includes(mishap.what) ? 0 : MAX_LATE_ANSWER_NS;
+    const awaitedNs = Math.min(waitedUntil - mishap.from, deadlineNs + lateNs);
+    if (isTimeout && deadlineMs < LONG_DEADLINE_MS && awaitedNs < deadlineNs + LATE_ANSWER_NS) return true;
+    // A busy machine causes timeouts, unless the operation has gone without a response for more deadlines than the machine
+    // was slower. A machine that stands still can also cause an election.
+    return busy.some(
+      ({ since: from, until: to, slowdown }) =>
+        (slowdown === undefined || (isTimeout && slowdown > awaitedNs / deadlineNs)) &&
+        isCloseTo({ from, to, aftermath: AFTER_STALL_NS }, mishap),
     );
   };
+  const found: JudgedErrors = { unexplained: [], violations: [], explained: [] };
+  const slow: Mishap[] = [];
   const add = (mishap: Mishap, isRefusal: boolean, isDamage: boolean): void => {
     const [{ what, node: at, message, from, to }, surprise] = [mishap, surprises.get(mishap.message)];
-    if (violating.has(message))
-      return void (explanations.hasDamageCloseTo(mishap) || violations.push(mishap));
+    const hasDamage = (): boolean => damage.some((fault) => isCloseTo(fault, mishap));
+    if (violating.has(message)) return void (hasDamage() || found.violations.push(mishap));
     if (!isDamage && (isRefusal || to >= stop || (!surprise && from < start(what, at)))) return;
-    if (explanations.isExpected(message)) return;
-    if (surprise) unexplained.push({ ...mishap, surprise });
-    else if (explanations.isDuringFaults(mishap)) explained.push(mishap);
-    else (!isDamage && mayBeSlow(mishap) ? slow : unexplained).push(mishap);
+    if (isExpected(message)) return;
+    if (surprise) found.unexplained.push({ ...mishap, surprise });
+    else if ((!isDamage && isCloseTo(disturbed, mishap)) || hasDamage()) found.explained.push(mishap);
+    else (!isDamage && mayBeSlow(mishap) ? slow : found.unexplained).push(mishap);
   };
   const [isDamage, isTimeout] = [errors.map(soundsLikeDamage), errors.map(isNoAnswer)];
   for (let id = 0; id < length; id++) {
     if (outcome[id] === OK) continue;
     const [what, index] = [names[f[id] as number] as string, error[id] as number];
-    const [message, from, to] = [
-      errors[index] ?? 'the outcome is unknown',
-      callTime[id] as number,
-      returnTime[id] as number,
-    ];
+    const message = errors[index] ?? 'the outcome is unknown';
+    const [from, to] = [callTime[id] as number, returnTime[id] as number];
     // An operation that never ended belongs to a run that was cut short.
-    if (to === Infinity || (what === callbacks?.f && isWithdrawn(id))) continue;
+    if (to === Infinity || (what === callbacks?.f && withdrawn.has(key[id] as number))) continue;
     const isRefusal =
       outcome[id] === FAIL ? !isTimeout[index] && !unexpected.has(message) : routine.has(message);
     add({ what, message, from, to, node: nodes[node[id] as number] }, isRefusal, isDamage[index] === true);
@@ -93,21 +100,7 @@ export function judgeErrors(
   for (const { time: from, until: to, ...hidden } of end.hiddenErrors ?? [])
     add({ ...hidden, from, to }, false, soundsLikeDamage(hidden.message));
   const most = Math.max(MAX_SLOW.operations, MAX_SLOW.share * countWithoutEvaluations(history, annotations));
-  return {
-    unexplained: slow.length <= most ? unexplained : [...unexplained, ...slow],
-    violations,
-    explained,
-  };
-}
-
-/**
- * Returns a function that tells whether a client called the operation `withdrawal` with the key of a callback. A worker
- * may abandon a job that a client has tried to cancel.
- */
-function withdrawalsOf(history: History, withdrawal: string | undefined): (id: number) => boolean {
-  const keys = new Set<unknown>();
-  if (withdrawal !== undefined) for (const { f, key } of history) if (f === withdrawal) keys.add(key);
-  return (id) => keys.has(history.keys[history.key[id] as number]);
+  return slow.length <= most ? found : { ...found, unexplained: [...found.unexplained, ...slow] };
 }
 
 /**

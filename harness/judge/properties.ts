@@ -25,7 +25,7 @@ import type { Evaluation, Probe } from '../workload.ts';
 import type { Checked } from './checked.ts';
 import { operationsOf } from './counterexample.ts';
 import { isEvaluatedByOperations } from './evaluations.ts';
-import { Explanations } from './explanations.ts';
+import { expectedIn } from './explanations.ts';
 import { headlineOf, kindOfFailure, problemOf } from './failure-kinds.ts';
 import type { Finding } from './finding.ts';
 import { count, moment, plural } from './operation-phrases.ts';
@@ -151,7 +151,8 @@ class Evaluations {
   readonly hadFaults: boolean;
   /** The time at which the first fault began, in nanoseconds. */
   readonly firstFault: number;
-  readonly explanations: Explanations;
+  /** Returns whether the system lists an error in its `expectedErrors`. */
+  readonly isExpected: (message: string) => boolean;
   /** How the machine was overloaded while the system had to catch up. */
   readonly overload: Overload | undefined;
   /** The last evaluation of each property, at each node at which it was run. */
@@ -163,7 +164,7 @@ class Evaluations {
     this.hadFaults = faults.length > 0;
     this.firstFault = (faults[0]?.from ?? Infinity) * 1e9;
     this.finalPhase = phaseAnnotation(annotations, 'final')?.time ?? Infinity;
-    this.explanations = new Explanations(annotations, requires);
+    this.isExpected = expectedIn(annotations, requires?.expectedErrors);
     this.overload = overloadIn(annotations, this.finalPhase - BACKLOG_NS);
     const healed = faults.reduce((last, { to = Infinity }) => Math.max(last, to * 1e9), 0);
     // The map's key includes the assertion's origin (`source`) and kind as well as its message, because programs may
@@ -208,7 +209,7 @@ class Evaluations {
     if (tally === undefined) return;
     const { via } = Object(input) as { readonly via?: string };
     if (via !== undefined && tally.finalNodes.get(via) !== true)
-      tally.finalNodes.set(via, outcome === 'ok' || this.explanations.isExpected(error));
+      tally.finalNodes.set(via, outcome === 'ok' || this.isExpected(error));
     if (outcome !== 'ok') return void tally.errors.push(operation);
     if (output === true) tally.held++;
     else {
@@ -428,10 +429,9 @@ function overdueFinding({ tallies, overload }: Evaluations): Finding | false {
  * Checks that the old keys and sessions could still be used in the end. The final phase stops repeating a probe either
  * when it has succeeded, or after a failed call when its time has run out.
  */
-function probeFinding(probes: readonly Operation[], { hadFaults, explanations }: Evaluations): Finding {
+function probeFinding(probes: readonly Operation[], { hadFaults, isExpected }: Evaluations): Finding {
   const series = [...Map.groupBy(probes, ({ input }) => JSON.stringify(input)).values()];
-  const isStuck = ({ outcome, error = '' }: Operation): boolean =>
-    outcome !== 'ok' && !explanations.isExpected(error);
+  const isStuck = ({ outcome, error = '' }: Operation): boolean => outcome !== 'ok' && !isExpected(error);
   const calls = series.find((all) => isStuck(all.at(-1) as Operation)) ?? [];
   const { action, oldKey } = (calls[0]?.input ?? {}) as Partial<Probe>;
   const logIn =

@@ -13,7 +13,6 @@ import { unavailableIn, type UnavailableOperations } from './availability.ts';
 import { sessionMetrics } from './session-metrics.ts';
 import { countWithoutEvaluations } from './evaluations.ts';
 import { describeStops, recordedCrashes, type RecordedCrash } from './crashes.ts';
-import { Explanations } from './explanations.ts';
 import { judgeErrors, type JudgedErrors } from './judge-errors.ts';
 import { overloadIn, type Overload } from './overload.ts';
 import { healthOf, type Health } from './health.ts';
@@ -171,11 +170,7 @@ export function statistics<Options>(
   return {
     ...found,
     errors: [...found.errors, ...untested.map((f) => `${f} was not tested: the client has no method for it`)],
-    judgedErrors: judgeErrors(history, annotations, new Explanations(annotations, requires), {
-      deadlineMs,
-      ignoreLateAnswers: workload.ignoreLateAnswers,
-      callbacks: workload.callbacks,
-    }),
+    judgedErrors: judgeErrors(history, annotations, { deadlineMs, requires }, workload),
     health: exact && health.isolated ? { ...health, isolated: exact.isolated } : health,
     ...(exact && { keys: exact.keys.invoked, coverage: { ...found.coverage, keys: exact.keys } }),
     metrics: { ...found.metrics, ...stallMetrics(annotations, health) },

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { Explanations } from '../judge/explanations.ts';
+import { expectedIn } from '../judge/explanations.ts';
 import { readHistory } from '../judge/read-history.ts';
 import { wordingOf } from '../support/error-kinds.ts';
 import { addSecrets } from '../support/secrets.ts';
@@ -55,12 +55,9 @@ test('the judge learns the same about each error, from the plan in memory and fr
       const errors = [...history].map(({ error = '' }) => error);
       expect(annotations[0]).toMatchObject({ details: { unexpectedErrors: errors } });
       expect(errors.map(wordingOf)).toEqual(unexpectedErrors.map(wordingOf));
-      const original = new Explanations([], { expectedErrors: patterns });
+      const original = expectedIn([], patterns);
       for (const expectedErrors of [patterns, recorded]) {
-        const judge = new Explanations(annotations, { expectedErrors });
-        expect(errors.map((one) => judge.isExpected(one))).toEqual(
-          unexpectedErrors.map((one) => original.isExpected(one)),
-        );
+        expect(errors.map(expectedIn(annotations, expectedErrors))).toEqual(unexpectedErrors.map(original));
       }
     }),
   );

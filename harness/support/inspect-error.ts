@@ -17,6 +17,10 @@ export function withCauses(error: unknown, depth = 0): readonly Thrown[] {
  */
 export const isViolation = (error: unknown): boolean => violationIn(error) !== undefined;
 
+/** Returns whether an error is a `NotApplied`, which is likewise identified by its name. */
+export const isNotApplied = (error: unknown): error is Error =>
+  error instanceof Error && error.name === 'NotApplied';
+
 /** Returns the first `Violation` among an error and its causes, if there is one. */
 export const violationIn = (
   error: unknown,

@@ -9,7 +9,8 @@ import type { ActionCall, ActionContext, Application, InvariantContext, SentRequ
 import { prerequisitesOf, type NamedInvariant } from './definition.ts';
 import { Exchanges, type EndedRequest } from './exchanges.ts';
 import { EVERY_REPLICA } from './generators.ts';
-import { evaluation, isNotApplied, Refused, resultOfAction, SpoiledChecks } from './outcomes.ts';
+import { isNotApplied } from '../../support/inspect-error.ts';
+import { evaluation, Refused, resultOfAction, SpoiledChecks } from './outcomes.ts';
 import { quote, Routes, servicesFor, type RunningServices } from './services.ts';
 
 const SETUP_MS = 120_000;

@@ -75,12 +75,8 @@ export class Exchanges {
   /** Records that a request has got no complete response. */
   failed(request: Request, error: unknown): void {
     this.mayHaveWritten ||= !isRead(request);
-    this.#add({
-      ...request,
-      ending: 'outage',
-      message: error instanceof Error ? error.message : String(error),
-      error,
-    });
+    const message = error instanceof Error ? error.message : String(error);
+    this.#add({ ...request, ending: 'outage', message, error });
   }
 
   #add(request: EndedRequest): void {

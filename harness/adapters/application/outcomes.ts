@@ -1,17 +1,14 @@
 /** Decides how one call of an action or an invariant has ended. docs/reference/verdicts.md states the same rules. */
+import type { AssertionError } from 'node:assert';
 import { inspect, stripVTControlCharacters } from 'node:util';
 import { NotApplied, RoutineError, Surprise, Violation } from '../../errors.ts';
-import { isMistake, isViolation, withCauses } from '../../support/inspect-error.ts';
+import { isMistake, isNotApplied, isViolation, withCauses } from '../../support/inspect-error.ts';
 import type { Evaluation } from '../../workload.ts';
 import { idOf, isRead, type EndedRequest, type Exchanges } from './exchanges.ts';
 import { isDeclaredAnswer, quote } from './services.ts';
 
 /** The error of a call that has had no effect, because a service responded with a status such as 409. */
 export class Refused extends NotApplied {}
-
-/** Errors are recognized by their names, because a user's file may import another copy of this package. */
-export const isNotApplied = (error: unknown): error is Error =>
-  error instanceof Error && error.name === 'NotApplied';
 
 /** Returns the error of a call that ends like one of its requests. It is a `NotApplied` if the call has had no effect. */
 function endLike(
@@ -125,14 +122,6 @@ export class SpoiledChecks {
   }
 }
 
-interface AssertionError extends Error {
-  readonly actual?: unknown;
-  readonly expected?: unknown;
-  readonly operator?: string;
-  /** True if Node generated the message, and false if the caller of `assert` supplied it. */
-  readonly generatedMessage?: boolean;
-}
-
 /**
  * Returns whether an error comes from an assertion that really failed. `assert.doesNotReject` and `assert.ifError` wrap
  * any error in an `AssertionError`, even a failure to reach a service, so wrapped errors do not count. The errors of
@@ -151,16 +140,9 @@ const unwrapped = (error: unknown): unknown =>
     ? (error.errors[0] ?? error)
     : error;
 
-/**
- * Describes a failed assertion in one line that includes the offending value. Node's own messages are multi-line diffs.
- */
-function describeAssertion({
-  message,
-  actual,
-  expected,
-  operator = '',
-  generatedMessage,
-}: AssertionError): string {
+/** Describes a failed assertion in one line that includes the offending value. Node's own messages are multi-line diffs. */
+function describeAssertion(error: Partial<AssertionError> & Error): string {
+  const { message, actual, expected, operator = '', generatedMessage } = error;
   if (!/^(deep)?(strict)?equal$|^==$/i.test(operator) || (actual === false && operator === '=='))
     return quote(stripVTControlCharacters(message)).replace(
       /^The expression evaluated to a falsy value: (.*)/,
