@@ -21,14 +21,15 @@ export const known: readonly KnownProblem[] = [
     when: { versions: ['3.4', '3.5'], forms: ['txn-with-old-read', 'txn-with-recent-read'] },
   },
   {
-    signature: '*/stored data/wrong stored data',
+    signature: ['*/stored data/wrong stored data', '*/stored data/wrong result of random commands'],
     reason:
       'If a transaction has both a write and a read of a compacted revision, only some members apply it, so the members diverge.',
     issue: 'https://github.com/etcd-io/etcd/issues/18667',
     when: {
       versions: ['3.4', '3.5'],
       forms: ['txn-with-old-read', 'txn-with-recent-read'],
-      message: ['disagree about their keys'],
+      // A member that has skipped a transaction also numbers all later revisions differently.
+      message: ['disagree about their keys', '"mod_revision"'],
     },
   },
   {
