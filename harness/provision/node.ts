@@ -308,7 +308,11 @@ export class SandboxedNode extends AnyNode<SandboxedNodeRequest> implements Node
   async #use(given: Recipe, before: Recipe['files'] = {}): Promise<void> {
     this.#recipe = (await this.sandbox.prepare?.(given)) ?? given;
     const { command, env = {}, files = {} } = this.#recipe;
-    this.signaled.coreDumps = await allowCoreDumps(this.sandbox, this.member.data);
+    const { container, start } = this.sandbox;
+    this.signaled.coreDumps = await allowCoreDumps(
+      { agent: this.agent, pid: container.pid, start },
+      this.member.data,
+    );
     // A Rust program prints no stack with a panic unless it is asked to.
     const variables = Object.entries({
       RUST_BACKTRACE: '1',

@@ -1,12 +1,11 @@
 /** Finds the processes of a node that a fatal signal has ended, and reads their stacks from their core dumps. */
 import { text } from 'node:stream/consumers';
 import type { Agent } from '../agent/agent.ts';
-import type { SignaledProcess, SignaledProcesses } from '../runtime.ts';
+import type { SignaledProcess, SignaledProcesses, StartedProgram } from '../runtime.ts';
 import { fatalSignalOf } from '../support/crash-cause.ts';
 import { signalName } from '../support/signal-name.ts';
 import { settledWithin } from './docker/engine/request-timeout.ts';
 import { decode, encode } from './processes.ts';
-import type { Sandbox } from './sandbox.ts';
 
 const DEBUGGER_MS = 20_000;
 /** How often a node is searched for the core dumps of processes that ended before they could be watched. */
@@ -44,6 +43,8 @@ export class WatchedProcesses implements SignaledProcesses {
   readonly #pids: () => Promise<readonly number[]>;
   /** The signals of the dumps whose exit status has not been seen. A dump is written before the process exits. */
   readonly #dumped: (string | undefined)[] = [];
+  /** The fatal signals that the agent has reported, and that have not been taken yet. */
+  readonly #signals: string[] = [];
   #searchedAt = performance.now();
 
   constructor(agent: Agent, name: string, pids: () => Promise<readonly number[]>) {
@@ -56,9 +57,15 @@ export class WatchedProcesses implements SignaledProcesses {
     return this.coreDumps.whyMissing;
   }
 
-  async take(isThorough: boolean): Promise<readonly SignaledProcess[]> {
+  /** Begins to watch the processes that are running now, without waiting for the next call of {@link take}. */
+  async watch(): Promise<void> {
     const numbers = await this.#agent.request('signaled', this.#name, ...(await this.#pids()));
-    const signals = numbers.flatMap((number) => fatalSignalOf({ signal: signalName(Number(number)) }) ?? []);
+    this.#signals.push(...numbers.flatMap((one) => fatalSignalOf({ signal: signalName(Number(one)) }) ?? []));
+  }
+
+  async take(isThorough: boolean): Promise<readonly SignaledProcess[]> {
+    await this.watch();
+    const signals = this.#signals.splice(0);
     if (!isThorough && signals.length === 0 && performance.now() < this.#searchedAt + SEARCH_MS) return [];
     this.#searchedAt = performance.now();
     // A process also dumps core if it is told to quit.
@@ -74,14 +81,20 @@ export class WatchedProcesses implements SignaledProcesses {
   }
 }
 
+/** The place in which a node runs. `pid` is any process that shares its file system and outlives it. */
+interface CoreDumpPlace {
+  readonly agent: Agent;
+  readonly pid: number;
+  readonly start: (
+    command: readonly string[],
+  ) => Promise<Pick<StartedProgram, 'stdout' | 'stderr' | 'ended'> & { close(): void }>;
+}
+
 /**
- * Lets the processes that a sandbox starts from now on write core dumps, if the machine puts these into a process's
+ * Lets the processes that `pid` starts from now on write core dumps, if the machine puts these into a process's
  * working directory. Returns the means of reading them from the directory `data`. Never rejects.
  */
-export async function allowCoreDumps(
-  { machine: { agent }, container: { pid }, start }: Sandbox,
-  data: string,
-): Promise<CoreDumps> {
+export async function allowCoreDumps({ agent, pid, start }: CoreDumpPlace, data: string): Promise<CoreDumps> {
   const whyNone = await agent.request('allow-cores', pid).then(
     ([pattern = '']) => whyNotCollected(decode(pattern).toString()),
     (error: Error) => `core dumps could not be enabled (${error.message})`,

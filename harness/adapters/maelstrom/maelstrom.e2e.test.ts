@@ -1,4 +1,5 @@
-import { readFileSync, writeFileSync } from 'node:fs';
+import { globSync, readFileSync, writeFileSync } from 'node:fs';
+import { release } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { labrys, labrysInProcess, noNamespaces, scratch, unless } from '../../../test/integration/labrys.ts';
@@ -54,6 +55,34 @@ test('a program that exits is reported, and is not started again to be blamed fo
     symptoms: [{ name: expect.stringMatching(/^crash/) }],
   });
 });
+
+/** A correct Maelstrom program with a helper process, which receives SIGSEGV after 2.5 s. Nobody mentions that. */
+const SILENT = `#!/usr/bin/env node
+const helper = require('node:child_process').spawn('sleep', ['60']);
+setTimeout(() => helper.kill('SIGSEGV'), 2500);
+let ids = 0;
+require('node:readline').createInterface({ input: process.stdin }).on('line', (line) => {
+  const { src, dest, body } = JSON.parse(line);
+  const reply = { type: body.type + '_ok', in_reply_to: body.msg_id, id: dest + ids++ };
+  console.log(JSON.stringify({ src: dest, dest: src, body: reply }));
+});
+`;
+
+test.skipIf(process.platform !== 'linux' || release().localeCompare('6.15', 'en', { numeric: true }) < 0)(
+  'the silent crash of a child of the program is reported (needs Linux 6.15)',
+  async () => {
+    using results = scratch();
+    const program = join(results.path, 'silent.cjs');
+    writeFileSync(program, SILENT, { mode: 0o755 });
+    const words = '-w unique-ids --nodes 1 --clients 2 --time 4s --rate 100 --json'.split(' ');
+    const { stdout } = await labrys('test', program, ...words, '--results', results.path);
+    expect(JSON.parse(stdout)).toMatchObject({
+      verdict: 'violation',
+      symptoms: [{ name: expect.stringMatching(/^crash\/SIGSEGV/) }],
+    });
+    expect(globSync(join(results.path, '**/core*'))).toEqual([]);
+  },
+);
 
 test('a fault that would become an argument of the program is rejected', async () => {
   const words = ['maelstrom', 'test', '--bin', 'harness/cli/templates/maelstrom/broadcast.mjs'];
