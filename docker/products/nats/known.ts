@@ -5,6 +5,8 @@ const LOSSES = [
   'set/set-full/lost',
   'log/log/lost entry',
   'log/convergence/lost',
+  'watch/watches/wrong copy',
+  'watch/convergence/lost',
   'queue/total queue/lost',
   'redelivery/redelivery/lost',
   'unique-ids/unique ids/duplicate id',
@@ -82,16 +84,17 @@ export const known: readonly KnownProblem[] = [
       'log/convergence/diverged',
       'watch/watches/watchers disagree',
       'watch/watches/skipped event',
+      'set/set-full/duplicated',
     ],
     reason:
-      'After a change of leader, the replicas of a stream can diverge, and some of them then lack messages.',
+      'After a change of leader, the replicas of a stream can diverge, and some of them then lack or repeat messages.',
     issue: 'docs/bugs-found.md#new',
     when: { versions: ['2.9.10', '2.10.27'], during: ['leader change'] },
   },
   {
     signature: ['*/stored data/wrong stored data', '*/no verdict/errors that no fault explains'],
     reason:
-      'After a change of leader, the replicas of a stream can diverge, and some of them then lack messages.',
+      'After a change of leader, the replicas of a stream can diverge, and some of them then lack or repeat messages.',
     issue: 'docs/bugs-found.md#new',
     when: {
       versions: ['2.9.10', '2.10.27'],
