@@ -2,7 +2,7 @@ import type { Operations } from 'knossos-js';
 import type { Phase } from '../record/plan.ts';
 import type { OperationGenerator } from '../workload.ts';
 import type { Node } from '../runtime.ts';
-import { declarationOf } from '../support/error-kinds.ts';
+import { declarationOf, isNoAnswer, MAX_LATE_ANSWER_NS } from '../support/error-kinds.ts';
 import type { ClientPrograms } from './client-programs.ts';
 import type { Nemesis } from './nemesis.ts';
 import { extendedWhileBusy, isOverloaded } from './ready.ts';
@@ -183,6 +183,12 @@ export class RecoveryCheck {
     };
     // A request that hangs becomes an outage only at its deadline, which may pass while the load is ending.
     while (!isDecided()) if (!(await load(() => this.#until(isDecided)))) return false;
+    // The latest timeouts may yet turn out to be slow answers, as among transactions that wait for each other's locks.
+    if (problem !== undefined && isNoAnswer(steady.since(limit).outages.message))
+      await this.#until(
+        () => (problem = problemIn(steady.since(limit))) === undefined,
+        MAX_LATE_ANSWER_NS / 1e9,
+      );
     this.checkedAt = time.now();
     if (problem !== undefined)
       this.#doubt(`the system did not become steady within ${RECOVERY_SECONDS} s: ${problem}`);

@@ -102,6 +102,7 @@ export const TROUBLES: readonly Trouble[] = [
     LASTING,
     'After the simulation has broken a connection, one request in four fails for good.',
   ),
+  passes('lock-waits', RESTARTS, 'At all times, one request in thirty is answered only after its deadline.'),
   passes('slow-start', CALM, 'All requests fail during the first two seconds of the cluster.'),
   passes('slow-recovery', RESTARTS, 'All requests fail for 1.5 s after a restart.'),
   doubts('relapses', RESTARTS, LASTING, 'From 1.5 s after a restart on, one request in four fails for good.'),

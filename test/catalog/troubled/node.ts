@@ -159,6 +159,7 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       if (trouble === 'declared-errors' && isRare()) throw new Error('too many requests');
       if (trouble === 'conflicts' && isRare()) throw new NotApplied('the transaction conflicted');
       if (trouble === 'drops-requests' && isRare()) await new Promise(() => {});
+      if (trouble === 'lock-waits' && isRare()) await host.clock.sleep(8000);
       if (trouble === 'hangs-after-restart' && wasRestarted && random.below(7) === 0)
         await new Promise(() => {});
       if (trouble === 'slow-start' && !wasRestarted && upMs() < 2000)
