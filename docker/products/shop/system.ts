@@ -34,6 +34,10 @@ export default defineSystem({
   // The rate is low because half of the operations place an order, which takes at least a dozen transactions.
   rate: 60,
   minNodes: () => QUEUE,
+  // Each service has a single instance.
+  needsEveryNode: true,
+  // The orders that pile up during an outage take much longer to finish than they do in the simulation.
+  workloads: { orders: { workload: 'orders', with: { within: '30000' } } },
   readySeconds: 60,
   failStops: RESOURCE_FAILURES,
   ports: { ...services.ports, sql: 5432, redis: 6379 },
