@@ -153,6 +153,14 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     isMissed: true,
   },
   {
+    behavior: 'glitches-500',
+    workload: 'unaffected',
+    about: 'The same happens, and an invariant requires every call to succeed.',
+    faults: beside('kill:@worker'),
+    verdict: 'violation',
+    says: /no call fails/,
+  },
+  {
     behavior: 'glitches-503',
     about: 'Some orders get 503 at once, while only a service that talks to nobody is being paused.',
     faults: beside('pause:@mailer'),
@@ -326,12 +334,28 @@ export const APPLICATION_ROWS: readonly (ShopRow & {
     isMissed: true,
   },
   {
+    behavior: 'renumbers-in-part',
+    workload: 'partial-data',
+    about: 'The same happens, and the request accepts every response with the status 200.',
+    restarts: true,
+    verdict: 'violation',
+    says: /expected 1, but got 2/,
+  },
+  {
     behavior: 'denies-orders',
     workload: 'queries',
     about: 'Just after a restart, the list of errors says that a confirmed order was not found.',
     restarts: true,
     verdict: 'pass',
     isMissed: true,
+  },
+  {
+    behavior: 'denies-orders',
+    workload: 'error-lists',
+    about: 'The same happens, and an invariant accepts the response and objects to that error.',
+    restarts: true,
+    verdict: 'violation',
+    says: /never denied/,
   },
   {
     behavior: 'starts-cold',

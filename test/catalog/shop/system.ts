@@ -416,6 +416,42 @@ export default defineSystem({
         },
       },
     }),
+    // The next three tests have the remedies that docs/limitations.md gives for the shops that pass although they are broken.
+    application({
+      name: 'unaffected',
+      actions: { order },
+      invariants: {
+        'no call fails': {
+          within: '1s',
+          eventually: ({ calls }) => calls().every(({ outcome }) => outcome === 'ok'),
+        },
+      },
+    }),
+    application({
+      name: 'partial-data',
+      actions: {
+        async inspect(context) {
+          const reply = await send('POST', 'mutations', { accept: [200] })(context);
+          const { data } = (await reply.json()) as { data: Row | null };
+          if (data) assert.equal(data.charges, 1);
+        },
+      },
+      invariants: { 'nothing else is checked': { always: () => true } },
+    }),
+    application({
+      name: 'error-lists',
+      actions: { order },
+      invariants: {
+        'a confirmed order is never denied': {
+          forEachKey: true,
+          async always(context) {
+            if (!context.acknowledged) return;
+            const reply = await send('POST', 'queries', { accept: [200] })(context);
+            assert.doesNotMatch(await reply.text(), /Order not found/);
+          },
+        },
+      },
+    }),
     application({
       name: 'texts',
       actions: { order },
