@@ -7,16 +7,20 @@ import { causeOf, fatalSignalOf } from '../support/crash-cause.ts';
 import { decisiveOf } from '../support/crash-report.ts';
 import { excerptOf, exitDescription, lastOutputLines, printableLine } from '../support/last-output.ts';
 import type { System } from '../system.ts';
+import type { Time } from '../time.ts';
 import { CrashOutput, type QuotedReport } from './crash-output.ts';
 import { rulingOn, type Excuse, type ProcessFailure } from './excuses.ts';
 import { endingOf } from './node-ending.ts';
-import type { Readiness } from './ready.ts';
+import { extendedWhileBusy, type Readiness } from './ready.ts';
 import { withTimeout } from './timeout.ts';
 
 const STATE_TIMEOUT_MS = 2000;
 /** How long an engine or Kubernetes may take to say whether a node has restarted, and how it exited. */
 const STATUS_TIMEOUT_MS = 10_000;
-/** How long a program may take to exit after it has reported a failure. MongoDB has taken 29 s to print its stack. */
+/**
+ * How long a program may take to exit after it has reported a failure, unless the machine is busy. MongoDB has taken 29 s to
+ * print its stack.
+ */
 const DYING_NS = 30e9;
 /** A node may still reach a failpoint this long after Labrys has begun to disarm it, in nanoseconds. */
 const DISARMING_NS = 3e9;
@@ -304,7 +308,7 @@ export class NodeExits implements Disposable {
   #addReport(watch: Watch, report: QuotedReport | undefined, signaled?: SignaledProcess): void {
     const { life } = watch;
     const failure = this.#failureOf(watch, { report, signaled });
-    if (isPartOf(life.reported, failure, report)) return;
+    if (isPartOf(life.reported, failure, report, this.#request.time)) return;
     // The threads of a node that is shutting down may well lose what they depend on.
     if (failure.kind === 'stop' && life.sent === 'stop') return;
     if (!report?.goesOn) life.reported = failure;
@@ -331,7 +335,7 @@ export class NodeExits implements Disposable {
     // Whatever has interrupted Labrys, such as a shutdown of the machine, may have told the node to stop too.
     const mayStop = life.sent === 'stop' || this.#request.signal?.aborted === true;
     if (isArmed || (failure.kind === 'stop' && mayStop)) return;
-    if (!isPartOf(life.reported, failure, report)) this.#undecided.push(failure);
+    if (!isPartOf(life.reported, failure, report, this.#request.time)) this.#undecided.push(failure);
     else if (this.crashes.includes(life.reported as Crash)) watch.hasCrashed = true;
   }
 
@@ -461,9 +465,15 @@ function isAsTold({ sent }: Life, status: ExitStatus | undefined): boolean {
 }
 
 /** Returns whether a fatal signal without a report of its own is the end of a failure that has already been seen. */
-function isPartOf(earlier: Crash | undefined, failure: Crash, report: QuotedReport | undefined): boolean {
+function isPartOf(
+  earlier: Crash | undefined,
+  failure: Crash,
+  report: QuotedReport | undefined,
+  time: Time,
+): boolean {
   const isBare = report === undefined || report.message === 'SIGSEGV';
-  if (earlier === undefined || !isBare || failure.time > earlier.time + DYING_NS) return false;
+  if (earlier === undefined || !isBare || failure.time > earlier.time + extendedWhileBusy(DYING_NS, time))
+    return false;
   const isElsewhere = earlier.place && failure.place && earlier.place !== failure.place;
   if (failure.kind === 'memory') return earlier.title.includes('SEGV') && !isElsewhere;
   return failure.kind === 'assertion' && (earlier.message !== undefined || !isElsewhere);

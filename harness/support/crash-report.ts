@@ -377,14 +377,15 @@ const LIBRARY = {
 };
 /** The functions that report a failure for their caller, such as `logger.Panicf` or `server_assert`. */
 const REPORTS_FAILURE =
-  /(^|[._:])(abort|die|fatalf?|panic(f|ln)?|invariant)$|assert(ion)?(_?fail\w*|WithInfo|f)?$|^_serverPanic$/i;
+  /(^|[._:])((call)?abort|die|fatalf?|panic(f|ln)?|invariant)$|assert(ion)?((_|\w*::)?fail\w*|WithInfo|f)?$|^_serverPanic$/i;
 /** Such a function is among this many frames at the top of the program's own part of the stack. */
 const REPORTING_FRAMES = 3;
 
 /** Returns a function's name without its parameters, its return type and the numbers that a compiler has added. */
 export const functionOf = ({ name }: StackFrame): string =>
   name
-    .replace(/(?<!^|\.)\((?!\*|anonymous ).*/, '')
+    .replaceAll('(anonymous namespace)::', '')
+    .replace(/(?<!^|\.)\((?!\*).*/, '')
     .replace(/(?<=\w|::)<.*>/, '')
     .replace(/^(?!<).* [*&]*/, '')
     .replace(/::h[\da-f]{16}$|(?:\.func\d+|\.\d+|\$\d+){1,5}$|::$/, '');

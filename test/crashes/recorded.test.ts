@@ -84,6 +84,15 @@ test('the place of a crash is below the signal handler and the functions that re
   expect(placeIn('raise', 'abort', 'end_report', '_serverAssert', 'append', 'main')).toBe('append');
 });
 
+test('an anonymous namespace is no part of a title, and neither is a helper that aborts', () => {
+  const stack = [
+    'db::(anonymous namespace)::callAbort()',
+    'db::fassert_detail::failed(db::fassert_detail::MsgId)',
+    'db::(anonymous namespace)::handle_error(int, char const*) [clone .cold]',
+  ].map((name, i) => `#${i}  0x1 in ${name} ()`);
+  expect(causeOf({ signaled: { signal: 'SIGABRT', stack } }).title).toBe('SIGABRT in db::handle_error');
+});
+
 test.each([
   ['2027/01/03 12:20:45 cannot open /data/n1/wal-7: gone', 'cannot open …: gone'],
   ['Jan  3 12:20:45 [error] n3 has term 7, not "x"', 'has term …, not'],
