@@ -16,7 +16,12 @@ export interface Finding extends EvidenceLine {
    */
   readonly isBadNews?: true;
   /** The errors that the finding is about, each with its time in nanoseconds. */
-  readonly cases?: readonly { readonly message: string; readonly from: number; readonly to: number }[];
+  readonly cases?: readonly {
+    readonly message: string;
+    readonly from: number;
+    readonly to: number;
+    readonly surprise?: object | undefined;
+  }[];
   /** True if a pass requires this evidence even with `--evidence basic`. */
   readonly isBasic?: true;
   /**

@@ -122,6 +122,21 @@ test.each([
   expect([verdict, sentence.includes('machine was overloaded')]).toEqual(['violation', isNamed]);
 });
 
+test.for([true, false])(
+  'an overload may explain an outage, but not a surprise (surprise: %s)',
+  (isSurprise) => {
+    const { verdict, sentence } = judged({
+      more: [{ at: 20, outcome: 'info', error: 'oops' }],
+      annotations: [
+        [0, 'phase', 'main'],
+        [21, 'busy', '', { details: { since: 19e9, until: 21e9, slowdown: 4 } }],
+        [22, 'phase', 'end', { details: { surpriseErrors: isSurprise ? [{ message: 'oops' }] : [] } }],
+      ],
+    });
+    expect([verdict, sentence.includes('machine was overloaded')]).toEqual(['undecided', !isSurprise]);
+  },
+);
+
 table('checks', [
   ['all hold', { checks: [{}, {}] }, 'pass'],
   ['one is violated', { checks: [{}, UNKNOWN, VIOLATED] }, 'violation'],

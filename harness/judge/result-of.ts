@@ -96,9 +96,10 @@ export function resultOf(judged: ResultInput): Result {
     extents: violated?.verdict.extents ?? [],
     violation: shown,
   });
-  // Of all violations, only a failure to recover or to make progress in time can be the machine's fault.
+  // Of all violations, only a failure to recover or to make progress in time can be the machine's fault, and a surprise cannot.
   const dependsOnSpeed =
     verdict !== 'pass' &&
+    !required.some(({ cases }) => cases?.some(({ surprise }) => surprise)) &&
     verdicts.every(({ valid, checker }) => valid !== false || [RECOVERY, PROGRESS].includes(checker));
   const failureTimes = required.flatMap(({ enough, cases = [] }) =>
     enough ? [] : cases.map(({ to }) => to),
