@@ -23,6 +23,13 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
+    signature: ['register/linearizable/stale read', 'register without faults/linearizable/stale read'],
+    reason: 'A secondary can show a write while the primary is still committing it.',
+    issue: 'findings/mysql-secondary-ahead.sh',
+    // The stale read contradicts another read, and not an acknowledged write.
+    when: { options: { consistency: ['before-and-after'] }, message: ['had already read'] },
+  },
+  {
     signature: ['*/recovery', '*/no verdict/recovery', '*/no verdict/could not run'],
     reason:
       'A server does not sync its relay log, and cannot rejoin its group if a power failure has torn that log.',
