@@ -14,6 +14,7 @@ export type {
   MembershipContext,
   MessageBatch,
   NodeReport,
+  NodeStatus,
   ReportBatch,
   Roles,
   System,

@@ -208,6 +208,11 @@ export class NodeExits implements Disposable {
       } finally {
         watch.launches--;
       }
+      if (!this.#request.traits.hasVirtualTime)
+        this.#annotate('start', `${node.name} was started`, {
+          nodes: [node.name],
+          details: { since: life.since },
+        });
     };
     const send = (how: Life['sent']): void => void (watch.life.sent ??= how);
     const { stop, install, takeRestart } = own;

@@ -147,7 +147,8 @@ export class NodeMonitor {
         ).catch(() => undefined),
       ),
     );
-    return among.filter((_, i) => reported[i] === role);
+    const names = reported.map((answer) => (typeof answer === 'object' ? answer?.role : answer));
+    return among.filter((_, i) => names[i] === role);
   }
 
   /**
@@ -164,6 +165,7 @@ export class NodeMonitor {
       const isSettled = this.#leaders.size > 0 && answer && (answer.length === 0 || system.fixedLeader);
       const isRecent = askedAt < (this.#askedAt.get(node) ?? 0) + settledIntervalMs * 1e6;
       if (isSettled && isRecent && !traits.hasVirtualTime) continue;
+      const since = traits.hasVirtualTime ? undefined : this.#askedAt.get(node);
       this.#askedAt.set(node, askedAt);
       this.#pending.add(node);
       void this.leaders(signal, [node])
@@ -188,23 +190,24 @@ export class NodeMonitor {
         )
         .then(() => {
           this.#pending.delete(node);
-          if (!signal.aborted) this.#annotateLeaderChanges();
+          if (!signal.aborted) this.#annotateLeaderChanges(since);
         });
     }
   }
 
-  #annotateLeaderChanges(): void {
+  /** @param since the time of the previous poll of the node that has just responded */
+  #annotateLeaderChanges(since: number | undefined): void {
     const current = new Map([...this.#answers.values()].flat().map((leader) => [leader.node, leader]));
     for (const [node] of this.#leaders)
       if (!current.has(node)) this.#annotateRole(node, 'is no longer the leader', 'other');
     for (const { node, term } of current.values()) {
       const before = this.#leaders.get(node);
-      if (before === undefined || before.term !== term) this.#onRoleTaken(node, 'leader', term);
+      if (before === undefined || before.term !== term) this.#onRoleTaken(node, 'leader', term, since);
     }
     this.#leaders = current;
   }
 
-  #onRoleTaken(node: string, role: string, term: number | undefined): void {
+  #onRoleTaken(node: string, role: string, term: number | undefined, since?: number): void {
     if (role === 'leader') this.#haveLed.add(node);
     const what =
       role === 'leader'
@@ -212,11 +215,14 @@ export class NodeMonitor {
         : role === 'other'
           ? 'is no longer the leader'
           : `reports its role as ${role}`;
-    this.#annotateRole(node, term === undefined ? what : `${what} in term ${term}`, role, term);
+    this.#annotateRole(node, term === undefined ? what : `${what} in term ${term}`, role, term, since);
   }
 
-  #annotateRole(node: string, what: string, role: string, term?: number): void {
-    this.#annotate('role', `${node} ${what}`, { nodes: [node], details: { role, term } });
+  #annotateRole(node: string, what: string, role: string, term?: number, since?: number): void {
+    this.#annotate('role', `${node} ${what}`, {
+      nodes: [node],
+      details: { role, term, ...(since !== undefined && { since }) },
+    });
   }
 
   #annotate(...annotation: AnnotationArguments): void {

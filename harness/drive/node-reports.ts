@@ -1,5 +1,6 @@
 import { NODE_REPORTS } from '../record/node-reports-check.ts';
 import type { Recorder } from '../record/recorder.ts';
+import { statusRecords, type StatusLog } from '../record/status-log.ts';
 import type { Node } from '../runtime.ts';
 import type { Level, NodeReport } from '../system.ts';
 import { collectBatches, type BatchCollection } from './collect-batches.ts';
@@ -193,6 +194,7 @@ export function contradictionRecorder(
 export interface ReportCollection extends Readiness, Pick<BatchCollection<unknown>, 'untilNeeded'> {
   readonly nodes: readonly Node[];
   readonly recorder: Recorder;
+  readonly statusLog?: StatusLog | undefined;
   readonly log: (line: Readonly<Record<string, unknown>>) => void;
 }
 
@@ -206,19 +208,25 @@ export async function collectReports(
   const ask = system.reports?.bind(system);
   if (ask === undefined) return;
   const record = contradictionRecorder(recorder, NODE_REPORTS);
+  // A system with a message trace reports its states there.
+  const statusLog = system.messages ? undefined : collection.statusLog;
   await collectBatches(
     {
       ...collection,
       ask,
       onBatch: ({ name }, { events, at = 0 }) => {
         try {
-          for (const event of events) {
-            const contradiction = reports.add(name, event);
-            if (contradiction === undefined) continue;
+          const now = time.now();
+          const timeOf = (event: (typeof events)[number]): number => {
             const ageNs = at - (event.at ?? at);
             // Clamp the time, because the node's clock may have been skewed or set back.
-            record(contradiction, Math.max(0, time.now() - (ageNs > 0 ? ageNs : 0)));
+            return Math.max(0, now - (ageNs > 0 ? ageNs : 0));
+          };
+          for (const event of events) {
+            const contradiction = reports.add(name, event);
+            if (contradiction !== undefined) record(contradiction, timeOf(event));
           }
+          statusLog?.(statusRecords(events.map((report) => ({ node: name, time: timeOf(report), report }))));
         } catch (error) {
           // Either the reports are malformed, or the history can no longer be written. Logging the error is enough,
           // because an unwritable history ends the load anyway.

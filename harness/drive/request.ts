@@ -5,6 +5,7 @@ import type { HealJournal } from '../record/heal-journal.ts';
 import type { MessageLog } from '../record/message-log.ts';
 import type { Recorder } from '../record/recorder.ts';
 import type { Log } from '../record/run-log.ts';
+import type { StatusLog } from '../record/status-log.ts';
 import type { Cluster } from '../runtime.ts';
 import type { Settings, System } from '../system.ts';
 import type { Time } from '../time.ts';
@@ -34,6 +35,8 @@ export interface DriveRequest {
    * itself.
    */
   readonly messageLog?: MessageLog;
+  /** The log for what real nodes say about their roles, terms and log positions. */
+  readonly statusLog?: StatusLog | undefined;
   readonly log: Log;
   /** See {@link Features.rarePathsAt}. */
   readonly rarePathsAt?: (node: string) => Promise<readonly string[]>;

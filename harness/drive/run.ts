@@ -24,6 +24,7 @@ import type { Recorder } from '../record/recorder.ts';
 import { Nemesis } from './nemesis.ts';
 import { measureSizes } from './measure-sizes.ts';
 import { collectMessages } from './collect-messages.ts';
+import { collectStatus } from './collect-status.ts';
 import { featuresOf } from './system-features.ts';
 import { type Readiness, readySeconds, recover, repairOf, untilReady } from './ready.ts';
 import type { DriveRequest, DriveSummary, RunStage } from './request.ts';
@@ -293,13 +294,14 @@ export class RunDriver {
   }
 
   async drive(): Promise<DriveSummary> {
-    const { time, signal, cluster, messageLog, traits } = this.#request;
+    const { time, signal, cluster, messageLog, statusLog, traits } = this.#request;
     using exits = this.#exits;
     if (this.#request.beforeLoad) await exits.noteKilled();
     const done = new AbortController();
     const observers = Promise.all([
       this.#monitor.run(done.signal),
       messageLog && collectMessages({ ...this.#request, nodes: cluster.nodes, messageLog }, done.signal),
+      statusLog && collectStatus({ ...this.#request, nodes: cluster.nodes, statusLog }, done.signal),
       collectReports(
         { ...this.#request, nodes: cluster.nodes, untilNeeded: this.#progress?.untilReportsNeeded },
         done.signal,

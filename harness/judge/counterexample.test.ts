@@ -1,8 +1,9 @@
 import { tabulate, type Anomaly } from 'knossos-js';
 import { expect, test } from 'vitest';
-import { faultsOf, mostTelling, operationsOf, shownOf } from './counterexample.ts';
+import { changesBefore, faultsOf, mostTelling, operationsOf, shownOf } from './counterexample.ts';
 import type { RecordedFault } from '../record/recorded-faults.ts';
 import { formatResponse } from '../report/format.ts';
+import { historyOfSmallRun, type SmallAnnotation } from './testing/small-run.ts';
 
 const anomaly = (...operations: number[]): Anomaly => ({ kind: 'stale read', operations, explanation: '' });
 
@@ -163,4 +164,43 @@ test('an anomaly that names an operation which does not exist is shown with its 
     { process: 0, type: 'ok', f: 'read', value: 1 },
   ]);
   expect(shownOf(anomaly(-1, 0, 7), history).operations).toMatchObject([{ id: 0 }]);
+});
+
+test('the election and the restart before a response are the last that may have preceded it', () => {
+  const leads = (at: number, node: string, term: number, since = at): SmallAnnotation => [
+    at,
+    'role',
+    '',
+    { nodes: [node], details: { role: 'leader', term, since: since * 1e9 } },
+  ];
+  const starts = (at: number, node: string): SmallAnnotation => [
+    at,
+    'start',
+    '',
+    { nodes: [node], details: { since: at * 1e9 } },
+  ];
+  const before = (call: number, ...annotations: SmallAnnotation[]) =>
+    changesBefore(
+      {
+        anomaly: anomaly(0),
+        operations: [{ id: 0, process: 0, node: 'n2', f: 'read', outcome: 'ok', call }],
+      },
+      historyOfSmallRun({ annotations: [leads(0, 'n1', 1), ...annotations] }).annotations,
+    );
+  // Neither the first leader nor one that responds again has been elected.
+  expect(before(3, leads(2, 'n1', 1))).toEqual({});
+  expect(before(30, leads(2, 'n2', 2), starts(3, 'n2'))).toEqual({});
+  expect(
+    before(
+      10,
+      leads(8, 'n3', 2),
+      starts(8, 'n2'),
+      starts(9, 'n3'),
+      leads(11, 'n2', 3, 9),
+      leads(13, 'n1', 4, 12),
+    ),
+  ).toEqual({
+    election: { node: 'n2', term: 3, at: 11, since: 9 },
+    restart: { node: 'n2', at: 8 },
+  });
 });

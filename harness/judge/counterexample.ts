@@ -1,13 +1,17 @@
 import type { Anomaly, History, Operation, Verdict } from 'knossos-js';
 import { print, withRegisterStates } from 'knossos-js/authoring';
 import { describeExtent } from 'knossos-js/results';
+import type { Annotation } from '../record/annotations.ts';
+import { electionsOf, restartsOf } from '../record/node-changes.ts';
 import { keysIn } from '../record/node-reports-check.ts';
-import type { Counterexample, FaultInterval, ShownOperation } from '../record/result.ts';
+import type { Counterexample, Election, FaultInterval, ShownOperation } from '../record/result.ts';
 import { disturbingFaults, injectedFaults, type RecordedFault } from '../record/recorded-faults.ts';
 import { count, plural } from './operation-phrases.ts';
 
 /** A counterexample omits faults that ended more than this many seconds before its operations. */
 const MAX_SECONDS_BEFORE = 1;
+/** The same for elections and restarts, whose effects last longer. */
+const MAX_SECONDS_AFTER_CHANGE = 5;
 /** The maximum number of faults in a counterexample. More of them would make the operations hard to find. */
 const MAX_FAULTS = 3;
 /** The maximum number of operations in a counterexample, chosen so that they fit on a screen. */
@@ -236,6 +240,21 @@ export function faultsOf(
     (fault) => !drawn.includes(fault) && fault.from <= end && (fault.to ?? Infinity) >= start,
   );
   return { faults: drawn.map(intervalOf), ...(others.length > 0 && { otherFaults: others.map(intervalOf) }) };
+}
+
+/** Returns the election and the restart that preceded the impossible operation, or else the last one. */
+export function changesBefore(
+  { operations, anomaly }: Pick<Counterexample, 'operations' | 'anomaly'>,
+  annotations: readonly Annotation[],
+): Pick<Counterexample, 'election' | 'restart'> {
+  const last = operations.find(({ id }) => id === anomaly.impossible) ?? operations.at(-1);
+  if (last === undefined) return {};
+  const begin = Math.min(...operations.map(({ call }) => call)) - MAX_SECONDS_AFTER_CHANGE;
+  const isNear = ({ at, since = at }: Election): boolean =>
+    begin <= at && since <= (last.return ?? last.call);
+  const election = electionsOf(annotations).findLast(isNear);
+  const restart = restartsOf(annotations).findLast((one) => one.node === last.node && isNear(one));
+  return { ...(election && { election }), ...(restart && { restart }) };
 }
 
 export function intervalOf({

@@ -7,7 +7,7 @@ import type { Plan } from '../record/plan.ts';
 import { leaves } from '../record/leaves.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
 import { shellPath } from '../support/source-location.ts';
-import { faultsOf } from './counterexample.ts';
+import { changesBefore, faultsOf } from './counterexample.ts';
 import { crashViolations } from './crashes.ts';
 import { cutShortOf } from './cut-short.ts';
 import { findingsOf, requiredFindings, unseenLosses } from './evidence.ts';
@@ -130,6 +130,7 @@ export function resultOf(judged: ResultInput): Result {
           checker: shown.property ?? violatedPart(violated.verdict, shown.anomaly),
           ...shown,
           ...faultsOf(shown.operations, statistics.faults),
+          ...changesBefore(shown, judged.events.annotations),
         },
       }),
     checks: verdicts,

@@ -212,6 +212,18 @@ const anyAnnotation = v.variant('name', [
        */
       role: string,
       term: v.optional(number),
+      /**
+       * The time of the previous poll of a real node, in nanoseconds. The node became the leader between then and the
+       * annotation's own `time`.
+       */
+      since: v.optional(number),
+    }),
+  }),
+  // Records that Labrys has started a real node again, for whatever reason. The node may not be ready yet.
+  annotation('start', {
+    details: record({
+      /** The time at which Labrys began to start the node, in nanoseconds. */
+      since: number,
     }),
   }),
   // Records that a process of a node failed, and that no fault excuses this.

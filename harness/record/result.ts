@@ -70,6 +70,21 @@ export const FaultInterval = record({
 });
 export type FaultInterval = TypeOf<typeof FaultInterval>;
 
+/** A node that became the leader. Times are in seconds since the run began. */
+const Election = record({
+  node: string,
+  term: v.optional(number),
+  /** The time at which the node was first seen to lead. */
+  at: number,
+  /** The earliest time at which the node may have been elected. It is absent if `at` is exact. */
+  since: v.optional(number),
+});
+export type Election = TypeOf<typeof Election>;
+
+/** A node that was started again, with the time in seconds since the run began. */
+const Restart = record({ node: string, at: number });
+export type Restart = TypeOf<typeof Restart>;
+
 /**
  * The events that led up to a violation. They consist of the operations on the violated key, and the faults around
  * those operations. Times are in seconds since the run began.
@@ -199,6 +214,10 @@ export const Counterexample = record({
   faults: list(FaultInterval),
   /** All other faults between the first and the last operation. This field is absent if there are none. */
   otherFaults: v.optional(list(FaultInterval)),
+  /** The last election that may have preceded the last response, unless it was long before the first operation. */
+  election: v.optional(Election),
+  /** The same for the restarts of the node that gave that response. */
+  restart: v.optional(Restart),
 });
 export type Counterexample = TypeOf<typeof Counterexample>;
 

@@ -115,7 +115,7 @@ test('a violation has times, the active fault and the command to check it again'
   for (const fact of [
     'Not linearizable',
     '196 ms later',
-    'The response came from n1, 2.14 s into partition n1 | n2 n3 n4 n5.',
+    'The response came from n1. Active faults, which may be unrelated: partition n1 | n2 n3 n4 n5.',
     'Client 5 reads x246 from n1 and gets 14 , the value of client 33’s write that completed at 9.395.',
     'only 15',
     'Observed: n3 is the leader in term 4.',

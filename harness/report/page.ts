@@ -4,6 +4,7 @@ import { headline } from './headline.ts';
 import { html, type Html } from './markup/html.ts';
 import { proofOf } from './counterexample/proof.ts';
 import type { RunFiles } from './run-files.ts';
+import { beforeViolation } from './sections/before-violation.ts';
 import { checks } from './sections/checks.ts';
 import { environment } from './sections/environment.ts';
 import { errors, unexplainedErrors } from './sections/errors.ts';
@@ -35,10 +36,12 @@ export function reportPage(run: RunFiles): string {
   const { glyph, title, chip } = headline(plan, result);
   const proof = result.counterexample && proofOf(result.counterexample);
   const faults = recordedFaults(run.annotations);
+  const before = beforeViolation(run, proof);
   const sections = [
     ['verdict', 'Verdict'],
     ...(proof ? ([['why', 'Counterexample']] as const) : []),
     ...(result.counterexample?.story ? ([['story', 'What happened']] as const) : []),
+    ...(before === '' ? [] : ([['before', 'Nodes']] as const)),
     ...(result.properties ? ([['properties', 'Properties']] as const) : []),
     ['explore', 'History'],
     ...(result.map?.some((line) => line.proof !== 'proven')
@@ -54,7 +57,7 @@ export function reportPage(run: RunFiles): string {
     script: script(),
   };
   const above = html`${verdict(run, proof)}
-  ${proof ? counterexampleSection(proof, run) : chainWithoutTimes(result)} ${leadUpSection(run)}
+  ${proof ? counterexampleSection(proof, run) : chainWithoutTimes(result)} ${leadUpSection(run)} ${before}
   ${propertiesSection(result)} ${origin(run)} ${versions(run)}`;
   const below = html`${faultList(faults, run)} ${interventions(run.annotations)} ${consistency(result)}
     <div class="pair">${checks(result.checks)}${run.file === undefined && evidence(result)}</div>

@@ -7,10 +7,11 @@ import { otherServicesIn } from '../record/log-times.ts';
 import { readPlan, readValid } from '../record/plan-file.ts';
 import type { Plan } from '../record/plan.ts';
 import { Result } from '../record/result.ts';
+import { readStatusLog } from '../record/status-log.ts';
 import { parse } from '../support/schema.ts';
 import type { TracedMessage } from './nodes/message-trace.ts';
 import { readTrace } from './nodes/read-messages.ts';
-import type { StateInterval } from './nodes/states.ts';
+import { statusStates, type StateInterval } from './nodes/states.ts';
 import { readNodeLogs, type LogEntry } from './nodes/logs.ts';
 import { command } from '../support/hints.ts';
 import { withKnownAnnotations, type Annotation } from '../record/annotations.ts';
@@ -68,7 +69,8 @@ export async function readRun(folder: string, read?: RunHistory | 'whole'): Prom
     const { history, annotations, torn, long }: RunHistory =
       read === 'whole' ? readWhole(path) : (read ?? (await readRecorded(folder, plan, result)));
     const historyProblem = torn && `The history’s last line, ${torn.line}, is incomplete and was ignored.`;
-    const logs = await readNodeLogs(folder, plan.nodes);
+    const logs = await readNodeLogs(folder, plan.nodes, { plan, annotations });
+    const { messages, states } = readTrace(folder);
     return {
       plan,
       result,
@@ -77,9 +79,10 @@ export async function readRun(folder: string, read?: RunHistory | 'whole'): Prom
       annotations,
       logs,
       ...(result.counterexample?.story && {
-        otherLogs: await readNodeLogs(folder, otherServicesIn(folder, plan.nodes)),
+        otherLogs: await readNodeLogs(folder, otherServicesIn(folder, plan.nodes), { plan, annotations }),
       }),
-      ...readTrace(folder),
+      messages,
+      states: states.length > 0 ? states : statusStates(readStatusLog(folder), annotations),
       ...(historyProblem !== undefined && { historyProblem }),
     };
   } catch (error) {

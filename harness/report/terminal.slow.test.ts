@@ -12,8 +12,8 @@ test('a violation has a sentence, a figure, all checks, and commands', () => {
 ✗ toykv · register: 0.014 % of reads returned stale values (2 of 14,801)                          51.4 s
 
   Client 5 read x246 at 12.343 s and got 14, although client 24’s write of 15 had completed 196 ms
-  earlier. The response came from n1, 2.14 s into partition n1 | n2 n3 n4 n5. 0.78 % of keys returned
-  contradictory results (2 of 256).
+  earlier. The response came from n1. Active faults, which may be unrelated: partition n1 | n2 n3 n4
+  n5. 0.78 % of keys returned contradictory results (2 of 256).
 
       time    client 33 → n4    client 24 → n5    client 5 → n1    x246 can be
      9.383    write 14 ok                                          only 14
@@ -43,7 +43,7 @@ test('the figure of a lost element shows when the element was present', () => {
 });
 
 test('if a read returned a rejected write, a possible bug in the client is mentioned', () => {
-  const advice = 'it must not throw NotApplied for an operation';
+  const advice = 'it must not throw NotApplied';
   const run = samples.staleRead();
   expect(plain(run, 200)).not.toContain(advice);
   const { counterexample } = run.result;
@@ -57,18 +57,27 @@ test('if a read returned a rejected write, a possible bug in the client is menti
 });
 
 test.each([
-  [['n1'], 11, 'The response came from n1, 1.34 s after its restart, before it was ready (kill n1).'],
+  [['n1'], 11, 'The response came from n1, 1.34 s after its restart, before it was ready.'],
   [
     ['n1', 'n2'],
     11,
-    'The response came from n1, 1.34 s after its restart, before all restarted nodes were ready (kill n1 n2).',
+    'The response came from n1, 1.34 s after its restart, before all restarted nodes were ready.',
   ],
-  [['n2'], 11, 'The response came from n1, 2.34 s into kill n2.'],
+  [['n2'], 11, 'The response came from n1. Active faults, which may be unrelated: kill n2.'],
 ])('the response of a node that was killed counts from its restart: %s', (nodes, restart, sentence) => {
   const run = samples.staleRead();
   const faults = [{ name: 'kill', what: nodes.join(' '), nodes, from: 10, restart, to: 20 }];
   const result = { ...run.result, counterexample: { ...run.result.counterexample!, faults } };
   expect(plain({ ...run, result }).replaceAll('\n ', '')).toContain(sentence);
+});
+
+test('the election and the restart that preceded the response come before the faults', () => {
+  const run = samples.staleRead();
+  const changes = { election: { node: 'n3', term: 4, at: 12 }, restart: { node: 'n1', at: 9 } };
+  const result = { ...run.result, counterexample: { ...run.result.counterexample!, ...changes } };
+  expect(plain({ ...run, result }).replaceAll('\n ', '')).toContain(
+    'came from n1, 3.34 s after its restart. A new leader (n3, term 4) was seen 343 ms before the request. Active faults',
+  );
 });
 
 test('the models that a history still satisfies, and the number of skipped faults, follow the checks', () => {

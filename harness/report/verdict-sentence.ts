@@ -1,6 +1,6 @@
 import type { Verdict, Mention } from 'knossos-js';
 import { describeExtent, escapeControls } from 'knossos-js/results';
-import type { Counterexample, FaultInterval, Result } from '../record/result.ts';
+import type { Counterexample, Election, FaultInterval, Result } from '../record/result.ts';
 import { linkOf, type Proof } from './counterexample/proof.ts';
 import { leaves } from '../record/leaves.ts';
 import { capitalise, countAnomalies } from './headline.ts';
@@ -45,41 +45,44 @@ export function sentenceParts(result: Result): SentencePart[] {
 const MOST_EXTENTS = 2;
 
 /**
- * Returns the additional sentences to show after the verdict when a run has found a violation. They identify the node
- * and the faults involved, count the anomalies, and give advice.
+ * Returns the additional sentences to show after the verdict when a run has found a violation. They identify the node,
+ * name the election, the restart and the faults that came before, count the anomalies, and give advice.
  */
 export function furtherFacts(result: Result, proof: Proof | undefined): string[] {
   if (proof === undefined) return [];
   const { impossible, activeFaults } = proof;
   const sentences: string[] = [];
-  const fault =
-    activeFaults.find(({ nodes }) => impossible.node !== undefined && nodes.includes(impossible.node)) ??
-    activeFaults[0];
   const node = impossible.node === undefined ? undefined : formatName(impossible.node);
-  const { faults, otherFaults = [], story } = proof.counterexample;
+  const { faults, otherFaults = [], story, election, restart } = proof.counterexample;
   const known = [...faults, ...otherFaults];
   const ofLeadUp = [...(story?.faults ?? []), ...(story?.otherFaults ?? [])].filter(
     ({ from }) => !known.some((one) => one.from === from),
   );
-  const earlier = [...known, ...ofLeadUp].filter((one) => one !== fault && one.from <= impossible.call);
-  if (
-    fault?.restart !== undefined &&
-    fault.restart <= impossible.call &&
-    fault.nodes.includes(impossible.node ?? '')
-  )
+  const earlier = [...known, ...ofLeadUp].filter(
+    (one) => !activeFaults.includes(one) && one.from <= impossible.call,
+  );
+  const starting = activeFaults.find(
+    (one) => (one.restart ?? Infinity) <= impossible.call && one.nodes.includes(impossible.node ?? ''),
+  );
+  const restartedAt = starting?.restart ?? (restart?.node === impossible.node ? restart?.at : undefined);
+  const afterRestart =
+    restartedAt !== undefined &&
+    restartedAt <= impossible.call &&
+    `, ${formatDuration(impossible.call - restartedAt)} after its restart`;
+  const beforeReady =
+    starting && `, before ${starting.nodes.length > 1 ? 'all restarted nodes were' : 'it was'} ready`;
+  const isQuiet =
+    result.reproduce !== '' && activeFaults.length + earlier.length === 0 && '; no fault was active';
+  if (node !== undefined)
     sentences.push(
-      `The response came from ${node}, ${formatDuration(impossible.call - fault.restart)} after its restart, before ${fault.nodes.length > 1 ? 'all restarted nodes were' : 'it was'} ready (${formatFault(fault)}).`,
-    );
-  else if (fault !== undefined)
-    sentences.push(
-      `${node === undefined ? 'The operation was invoked' : `The response came from ${node},`} ${formatDuration(impossible.call - fault.from)} into ${formatFault(fault)}.`,
-    );
-  else if (node !== undefined)
-    sentences.push(
-      `The response came from ${node}${result.reproduce === '' || earlier.length > 0 ? '' : '; no fault was active'}.`,
+      `The response came from ${node}${[afterRestart, beforeReady, isQuiet].filter(Boolean).join('')}.`,
     );
   const move = linkOf(proof, impossible)?.move;
   if (move) sentences.push(`The session had moved there from ${move.from}.`);
+  if (election) sentences.push(electionSentence(election, impossible.call));
+  // That a fault was active does not show that the violation needs it. Only `labrys shrink` can tell.
+  if (activeFaults.length > 0)
+    sentences.push(`Active faults, which may be unrelated: ${faultSummary(activeFaults)}.`);
   if (earlier.length > 0) sentences.push(`Earlier faults: ${faultSummary(earlier)}.`);
   const { checker } = proof.counterexample;
   const verdict = leaves(result.checks).find((one) => one.checker === checker && one.valid === false);
@@ -92,6 +95,14 @@ export function furtherFacts(result: Result, proof: Proof | undefined): string[]
       'Check the client: it must not throw NotApplied for an operation that may have taken effect.',
     );
   return sentences;
+}
+
+/** Says when a new leader was seen, relative to the time at which the impossible operation was invoked. */
+function electionSentence({ node, term, at }: Election, call: number): string {
+  const leader = `${formatName(node)}${term === undefined ? '' : `, term ${term}`}`;
+  // A poll can see a leader only some time after its election.
+  if (at > call) return `A new leader (${leader}) was elected at about that time.`;
+  return `A new leader (${leader}) was seen ${formatDuration(call - at)} before the request.`;
 }
 
 /** The verdict lists the forms of a counterexample only up to this number. A longer list would point at nothing. */

@@ -5,10 +5,11 @@ import type { TraceEvent, Verdict } from 'knossos-js';
 import { PRINTED_REPORTS } from '../record/node-reports-check.ts';
 import { isDiskFullError } from '../record/full-disk.ts';
 import type { Recorder } from '../record/recorder.ts';
-import { readLogLines, type RawLogs } from '../report/nodes/logs.ts';
+import { statusLogIn } from '../record/status-log.ts';
+import { readLogLines, withWrittenTimes, type RawLogs } from '../report/nodes/logs.ts';
 import { eventIn, judgeEvents } from '../judge/judge-trace.ts';
 import type { PreparedTest } from '../plan/prepare.ts';
-import { checkPrintedReports } from './printed-reports.ts';
+import { checkPrintedReports, printedStatus } from './printed-reports.ts';
 import { rarePathsOf, recordRarePaths } from './rare-paths.ts';
 import { maskedJson } from '../support/secrets.ts';
 
@@ -95,4 +96,16 @@ export async function checkLogs(prepared: PreparedTest, folder: string, recorder
     });
     return undefined;
   });
+}
+
+/** Records the roles, terms and log positions that the nodes have printed, because the report cannot load the system. */
+export async function recordPrintedStatus(
+  { system: { printedReports }, plan }: PreparedTest,
+  folder: string,
+  { annotations }: Recorder,
+): Promise<void> {
+  if (printedReports === undefined) return;
+  // If a log cannot be read, the check of the printed reports has already said so.
+  const { lines } = await readLogLines(folder, plan.nodes).catch(() => ({ lines: [] }));
+  statusLogIn(folder)(printedStatus(printedReports, withWrittenTimes(lines, { plan, annotations })));
 }

@@ -8,6 +8,7 @@ import { contradictionRecorder, NodeReports, type Contradiction } from '../drive
 import { messageOf } from '../drive/timeout.ts';
 import { PRINTED_REPORTS } from '../record/node-reports-check.ts';
 import type { Recorder } from '../record/recorder.ts';
+import { statusRecords, type StatusRecord } from '../record/status-log.ts';
 import type { RawLine } from '../report/nodes/logs.ts';
 import type { NodeReport, System } from '../system.ts';
 import { annotationsNamed } from '../record/annotations.ts';
@@ -60,6 +61,16 @@ export function checkPrintedReports(
   const reason = problem ?? (printed.length === 0 ? noReports(format) : undefined);
   return reason === undefined ? { valid: true, facts } : { valid: 'unknown', reason, facts };
 }
+
+/** Returns what the reports in these lines say about the status of their nodes. */
+export const printedStatus = (format: Format, lines: readonly RawLine[]): StatusRecord[] =>
+  statusRecords(
+    readReports(format, lines).printed.map(({ line: { node, at }, report }) => ({
+      node,
+      time: at * 1e9,
+      report,
+    })),
+  );
 
 /** Returns true if the contradiction could be explained by a node losing its data. */
 const isAmnesia = ({ kind, nodes }: Contradiction): boolean =>

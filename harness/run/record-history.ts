@@ -20,7 +20,7 @@ import { firstError } from '../support/inspect-error.ts';
 import type { Interrupts } from '../support/interrupt.ts';
 import { waitingFor } from '../support/waiting.ts';
 import { watchCapacity } from './capacity.ts';
-import { checkLogs, judgesLogs } from './check-logs.ts';
+import { checkLogs, judgesLogs, recordPrintedStatus } from './check-logs.ts';
 import type { ClusterTeardown } from './cluster-teardown.ts';
 import { errorMessage } from './error-message.ts';
 import { memoryStore, type Print, type Recording, type Store } from './store.ts';
@@ -236,6 +236,7 @@ async function recordEvents(run: Running, recording: Recording): Promise<Recorde
     await environment.time.sleep(LAST_OUTPUT_MS);
   }
   await checkLogs(prepared, store.logFolder, recorder);
+  if (store.folder !== undefined) await recordPrintedStatus(prepared, store.folder, recorder);
   // Verify that the seed reproduces the run. This is needed only for runs saved to disk, because only those are
   // presented to users as reproducible.
   if (store.folder !== undefined && !interrupts.stop.aborted) {
@@ -266,7 +267,7 @@ function provision(prepared: OpenTest, folder: string, log: Log, signal: AbortSi
 function driveCluster(
   { plan, options, system, settings, workload, faults, runtime, environment }: OpenTest,
   cluster: Cluster,
-  { recorder, messageLog, journal, clientLog, readLog }: Recording,
+  { recorder, messageLog, statusLog, journal, clientLog, readLog }: Recording,
   control: Pick<DriveRequest, 'log' | 'signal' | 'endOfLoad' | 'onReady' | 'onProgress' | 'beforeLoad'>,
 ): Promise<DriveSummary> {
   return drive({
@@ -281,6 +282,7 @@ function driveCluster(
     traits: runtime.traits,
     recorder,
     messageLog,
+    statusLog,
     journal,
     clientLog,
     rarePathsAt:

@@ -10,6 +10,7 @@ import { openMessageLog, type MessageLog } from '../record/message-log.ts';
 import { memoryRecorder, openRecorder, type Recorder } from '../record/recorder.ts';
 import type { Result } from '../record/result.ts';
 import type { Log } from '../record/run-log.ts';
+import { statusLogIn, type StatusLog } from '../record/status-log.ts';
 import { type RawLogs, readLogLines } from '../report/nodes/logs.ts';
 import type { Time } from '../time.ts';
 import { needsLogs } from './check-logs.ts';
@@ -51,6 +52,8 @@ export interface Recording extends Disposable {
    */
   readonly messageLog?: MessageLog;
   readonly journal?: HealJournal;
+  /** The log for the status of real nodes. Simulated nodes are not polled for it, because that would change the run. */
+  readonly statusLog?: StatusLog;
   readonly clientLog?: (line: string) => void;
   /** Reads what a real node has printed so far. */
   readonly readLog?: (node: string) => Promise<RawLogs>;
@@ -92,6 +95,7 @@ export function openRecording(folder: string, plan: Plan, time: Time): Recording
   opened.use(followLogs(folder, plan.nodes, time));
   const journal = opened.use(openHealJournal(folder));
   const { write: clientLog } = opened.use(openClientLog(folder));
+  const statusLog = statusLogIn(folder);
   const readLog = (node: string) => readLogLines(folder, [node]);
-  return Object.assign(opened.move(), { recorder, messageLog, journal, clientLog, readLog });
+  return Object.assign(opened.move(), { recorder, messageLog, statusLog, journal, clientLog, readLog });
 }

@@ -6,7 +6,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { promiseHooks } from 'node:v8';
 import type { ClientBinding, Connection } from '../client.ts';
 import { ClientError, ClientFailure } from '../errors.ts';
-import type { System } from '../system.ts';
+import type { Roles, System } from '../system.ts';
 import { isMistake } from '../support/inspect-error.ts';
 import { printableLine } from '../support/last-output.ts';
 import { isFromLibrary, isThrownByLabrys, locatedMessage, locationOf } from '../support/source-location.ts';
@@ -91,9 +91,15 @@ export class UnhandledErrors implements Disposable {
     const entry = { owner: { errors: this, name: 'the system’s code' } };
     const methods = Object.entries(system)
       .filter((member): member is [string, Method] => typeof member[1] === 'function')
-      .map(([name, method]) => [
+      .map(([name, method]): [string, unknown] => [
         name,
         (...words: unknown[]) => current.run(entry, () => method.apply(system, words)),
+      ]);
+    const { roles } = system;
+    if (roles)
+      methods.push([
+        'roles',
+        { ...roles, of: (...words: Parameters<Roles['of']>) => current.run(entry, () => roles.of(...words)) },
       ]);
     const watchBinding = (binding: ClientBinding): ClientBinding => {
       const start = binding.start?.bind(binding);

@@ -112,6 +112,7 @@ const files = [
   'history.jsonl',
   'messages.jsonl',
   'messages.jsonl.gz',
+  'status.jsonl',
   'index.html',
   'index.html.part',
   'nodes/n1/times.jsonl',

@@ -29,8 +29,8 @@ test('the terminal has a column for each session, with keys and moves, and then 
   expect(verdictBlock(plan, result, { colour: false, width: 110 }).split('\n\n').slice(1, 4).join('\n\n'))
     .toMatchInlineSnapshot(`
       "  Session 2 found nothing in x, although it had already read 2 from y, which session 1 wrote after learning
-        that session 0 wrote 1 to x. The response came from n3, 45 ms into partition n3 | n1 n2. The session had
-        moved there from n2. At least 1 of 6 operations missed an earlier write.
+        that session 0 wrote 1 to x. The response came from n3. The session had moved there from n2. Active
+        faults, which may be unrelated: partition n3 | n1 n2. At least 1 of 6 operations missed an earlier write.
 
             time    session 0 → n1    session 1 → n2              session 2 → n2
            0.000    1. x: write 1

@@ -81,10 +81,10 @@ describe.skipIf(noChromium)(`one moment in the explorer${unlessChromium}`, () =>
   test('an operation shows each node at the time of the response, with its last log lines', async () => {
     await open('anomaly=1');
     expect(await node(1)).toMatch(
-      /^n1 role leader since 1\.000 s.* term 3 .* end of log 40 .* value of x246 14 since 9\.300 s 1\.000 s <i>long before$/,
+      /^n1 role leader since 1\.000 s.* term 3 .* log 40 .* value of x246 14 since 9\.300 s 1\.000 s <i>long before$/,
     );
     expect(await node(1)).toMatch(escaped);
-    expect(await node(2)).toContain('end of log unknown value of x246 15 since 12.140 s');
+    expect(await node(2)).toContain('log unknown value of x246 15 since 12.140 s');
     expect(await text('run-explorer .summary')).toMatch(
       /^The nodes at 12\.344000 s .* n1 leader 3 40 .* 14 n2/,
     );

@@ -5,6 +5,8 @@ import { expect, test } from 'vitest';
 import { packContext } from '../explorer/pack-context.ts';
 import { readNodeLogs } from './logs.ts';
 
+const run = { plan: { runtime: 'local' }, annotations: [] } as const;
+
 async function logs(stdout: string, times: readonly (readonly [at: number, length: number])[]) {
   const folder = await mkdtempDisposable(join(tmpdir(), 'labrys-logs-'));
   const nodeFolder = join(folder.path, 'nodes', 'n1');
@@ -21,7 +23,7 @@ test('a line gets the first recorded time at which the log included it, and is l
     [2, 6],
     [3, 16],
   ]);
-  expect((await readNodeLogs(folder.path, ['n1', 'n2'])).map(({ at, text }) => [at, text])).toEqual([
+  expect((await readNodeLogs(folder.path, ['n1', 'n2'], run)).map(({ at, text }) => [at, text])).toEqual([
     [1, 'one'],
     [3, 'two'],
     [3, 'three'],
@@ -32,7 +34,7 @@ test('a line gets the first recorded time at which the log included it, and is l
 test('JSON log lines of kit nodes are formatted, and control characters are escaped', async () => {
   const kit = '{"time":1,"node":"n1","role":"leader","term":4,"log":"took over"}';
   await using folder = await logs(`${kit}\n\u001b[31mred\u202e\n`, [[1, 200]]);
-  const texts = (await readNodeLogs(folder.path, ['n1'])).map(({ text }) => text);
+  const texts = (await readNodeLogs(folder.path, ['n1'], run)).map(({ text }) => text);
   expect(texts).toEqual(['leader term 4: took over', '\\x1b[31mred\\u202e']);
 });
 

@@ -2,18 +2,27 @@ import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { escapeControls } from 'knossos-js/results';
+import type { Annotation } from '../../record/annotations.ts';
+import type { Plan } from '../../record/plan.ts';
+import { disturbingFaults, recordedFaults } from '../../record/recorded-faults.ts';
 import { requireRegularFiles } from '../../support/regular-files.ts';
 import { masked } from '../../support/secrets.ts';
+import { inWrittenOrder } from './log-clock.ts';
 
 /** A line of a node's log. */
 export interface LogEntry {
   readonly node: string;
-  /** The latest time at which the line could have been written, in seconds since the start of the run. */
+  /** The time at which the line was written, in seconds since the start of the run. */
   readonly at: number;
   readonly text: string;
+  /** True if `at` does not come from a precise timestamp in the line, but mostly from when Labrys saw the line. */
+  readonly isRough?: boolean;
 }
 
-/** A log line exactly as the node wrote it, without any formatting. */
+/**
+ * A log line exactly as the node wrote it, without any formatting. Its time is that at which Labrys saw it, which is the
+ * latest at which it could have been written.
+ */
 export interface RawLine extends LogEntry {
   readonly stream: 'stdout' | 'stderr';
   /**
@@ -35,20 +44,44 @@ const MOST_BYTES = 64 * 2 ** 20;
 /** The maximum length of a displayed log line, in characters. */
 const LONGEST = 300;
 
+/** The facts about a run that show how far the clocks of its nodes can be trusted. */
+interface ClockFacts {
+  readonly plan: Pick<Plan, 'runtime'>;
+  readonly annotations: readonly Annotation[];
+}
+
+/** Returns the lines with the times at which they were written, in that order. See {@link inWrittenOrder}. */
+export function withWrittenTimes(
+  lines: readonly RawLine[],
+  { plan, annotations }: ClockFacts,
+): readonly RawLine[] {
+  // The simulation sees each line at the instant at which it is written.
+  if (plan.runtime === 'sim') return lines;
+  return inWrittenOrder(lines, {
+    areShared: plan.runtime !== 'ssh' && plan.runtime !== 'kubernetes',
+    skews: disturbingFaults(recordedFaults(annotations)).filter(({ needs }) => needs?.includes('clock')),
+  });
+}
+
 /**
- * Reads the logs of all nodes, and returns their formatted lines in chronological order. Logs without recorded
- * timestamps are skipped.
+ * Reads the logs of all nodes, and returns their formatted lines in the order in which they were written. Logs without a
+ * `times.jsonl` are skipped.
  */
-export async function readNodeLogs(folder: string, nodes: readonly string[]): Promise<readonly LogEntry[]> {
+export async function readNodeLogs(
+  folder: string,
+  nodes: readonly string[],
+  run: ClockFacts,
+): Promise<readonly LogEntry[]> {
   const { lines } = await readLogLines(folder, nodes);
-  return lines.map(({ node, at, text }) => ({
+  return withWrittenTimes(lines, run).map(({ node, at, text, isRough }) => ({
     node,
     at,
+    isRough,
     text: formatLine(masked(text).slice(0, 4 * LONGEST)),
   }));
 }
 
-/** Like {@link readNodeLogs}, but returns the lines exactly as they were written. */
+/** Like {@link readNodeLogs}, but returns the unformatted lines, in the order in which Labrys saw them. */
 export async function readLogLines(folder: string, nodes: readonly string[]): Promise<RawLogs> {
   const logs = (await Promise.all(nodes.map((node) => logsOf(join(folder, 'nodes', node), node)))).flat();
   const lines = logs.flatMap((log) => log ?? []).toSorted((a, b) => a.at - b.at);

@@ -118,7 +118,7 @@ function factsOf(run: LoadedRun, node: number, keys: readonly string[], time: nu
   return [
     ['role', role],
     ['term', term],
-    ['end of log', reportedAt(run, node, 'log', '', time)],
+    ['log', reportedAt(run, node, 'log', '', time)],
     ...keys.map((key) => [key === '' ? 'value' : `value of ${key}`, valueAt(run, node, key, time)] as const),
   ];
 }
@@ -144,13 +144,15 @@ function replica(run: LoadedRun, node: number, facts: Facts, time: number): HTML
 }
 
 /**
- * Renders a table with one row per node. The columns show the node's role, its term, the end of its log and the value
- * of the first key.
+ * Renders a table with one row per node. The columns show the node's role, its term, its log positions and the value
+ * of the first key. Apart from the role, a column is left out if it is unknown for all nodes.
  */
 function overview(names: readonly string[], nodes: readonly Facts[]): HTMLElement {
-  const heads = ['node', ...(nodes[0] ?? []).slice(0, 4).map(([name]) => name)];
+  const isShown = (_: unknown, column: number): boolean =>
+    column === 0 || (column < 4 && nodes.some((facts) => facts[column]?.[1].text !== undefined));
+  const heads = ['node', ...(nodes[0] ?? []).filter(isShown).map(([name]) => name)];
   const rows = nodes.slice(0, NODES).map((facts, node) => {
-    const cells = facts.slice(0, 4).map(([, known]) => createElement('td', {}, ...textOf(known)));
+    const cells = facts.filter(isShown).map(([, known]) => createElement('td', {}, ...textOf(known)));
     return createElement('tr', {}, createElement('th', { scope: 'row' }, names[node]), ...cells);
   });
   const head = createElement('tr', {}, ...heads.map((name) => createElement('th', { scope: 'col' }, name)));

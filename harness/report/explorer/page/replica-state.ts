@@ -65,8 +65,11 @@ export function roleAt(
     return { role: { text: 'down', note, inferred: true }, term };
   }
   const seen = intervals.find(({ kind }) => kind !== 'paused');
-  if (seen === undefined || role.note !== undefined) return { role: noted(role), term };
   const note = 'as of the last poll';
+  const hasPolls = run.manifest.nodeIntervals.some((one) => one.role === 'leader');
+  if (intervals.length === 0 && role.note === undefined && hasPolls)
+    return { role: { text: 'not the leader', note, inferred: true }, term };
+  if (seen === undefined || role.note !== undefined) return { role: noted(role), term };
   return {
     role: noted({
       text: seen.role ?? seen.label,
