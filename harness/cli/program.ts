@@ -122,7 +122,10 @@ export async function run(words: readonly string[]): Promise<number> {
       'Find the smallest test that still reproduces a run’s violation. On real nodes, also measure which fault causes it, and print a regression test.',
     )
     .argument('<run>', 'a run’s directory in results/')
-    .option('--budget <duration>', 'the time limit (default: 30m on real nodes; no limit in the simulation)')
+    .option(
+      '--budget <duration>',
+      'the time limit (default: on real nodes, 5m if a simple test has shown the violation during its load, and otherwise 30m; no limit in the simulation)',
+    )
     .option('--yes', TRUST)
     .action(action(async () => (await import('./commands/shrink.ts')).shrink));
 

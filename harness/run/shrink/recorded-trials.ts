@@ -13,8 +13,9 @@ import { waitingFor } from '../../support/waiting.ts';
 import { checkRun, workloadOf, type Judged } from '../check-run.ts';
 import { ConcurrentTests } from '../concurrent-tests.ts';
 import { usableProcessors } from '../scheduler.ts';
-import { placeOf } from '../side-by-side.ts';
+import { placeOf, type Place } from '../side-by-side.ts';
 import type { Print } from '../store.ts';
+import { isSeenDuringLoad } from './suspect-faults.ts';
 
 /** One finished run of a test. */
 export interface FinishedTrial extends Judged {
@@ -75,21 +76,30 @@ export class RecordedTrials implements AsyncDisposable {
   /**
    * Runs each test that `next` returns when there is room for one, until it returns undefined. Resolves when all runs
    * have ended. The directory of a run is removed after `onEnd` unless its verdict is a violation or `could-not-run`.
+   *
+   * @param upcoming returns the test that `next` would return. It is needed if the tests differ in their rates.
    */
   async run(
     next: () => { readonly options: TestOptions; readonly onEnd: (trial: FinishedTrial) => void } | undefined,
+    upcoming?: () => TestOptions | undefined,
   ): Promise<void> {
     const { test, original, end } = this.#request;
     const { plan, result } = original;
-    const place = placeOf(plan);
+    const placeWith = ({ rate = test.options.rate }: TestOptions = {}): Place =>
+      rate === test.options.rate
+        ? placeOf(plan)
+        : placeOf({
+            ...plan,
+            phases: [{ name: 'main', faultsAllowed: true, perSecond: rate === 'max' ? undefined : rate }],
+          });
     const [kind] = kindsOf(result);
     // A run that stops at its first violation has no final reads, which may be needed to show this one.
-    const mainEnd = plan.phases[0]?.seconds ?? 0;
-    const needsEnd = result.counterexample?.operations.some(({ call }) => call >= mainEnd) ?? true;
+    const needsEnd = !isSeenDuringLoad(original);
     for (;;) {
-      await this.#concurrent.untilRoom(place);
+      await this.#concurrent.untilRoom(placeWith(upcoming?.()));
       const trial = end.aborted ? undefined : next();
       if (trial === undefined) break;
+      const place = placeWith(trial.options);
       const options: TestOptions = {
         ...trial.options,
         stopOnViolation: needsEnd ? false : undefined,

@@ -25,6 +25,10 @@ import { shrinkOnRealNodes } from './shrink-real.ts';
 import { phaseAnnotation } from '../../record/annotations.ts';
 
 const REAL_BUDGET_MS = 30 * 60_000;
+/** Without `--budget`, the search on real nodes ends after this time if it has a simple result. */
+const USUAL_MS = 5 * 60_000;
+/** The part of that time which is left for loading Labrys, stopping the last nodes and writing the report. */
+const USUAL_WRAP_UP_MS = 30_000;
 /** The end of the budget is left for stopping the last real nodes and for writing the report. */
 const WRAP_UP = { ms: 15_000, share: 0.25 };
 
@@ -37,6 +41,7 @@ export async function shrinkRun(
   { folder, results, budget, isTrusted }: ShrinkRequest,
   print: Print,
 ): Promise<Judged> {
+  const began = performance.now();
   const { plan, result, history, annotations } = await readRun(folder, 'whole');
   const shown = result.counterexample;
   const isReal = plan.runtime !== 'sim' && plan.runtime !== 'vm';
@@ -48,10 +53,16 @@ export async function shrinkRun(
     const budgetMs = budget ?? REAL_BUDGET_MS;
     const searchMs = Math.round(budgetMs - Math.min(WRAP_UP.ms, WRAP_UP.share * budgetMs));
     const end = AbortSignal.any([interrupted.stop, AbortSignal.timeout(searchMs)]);
+    const enough =
+      budget === undefined
+        ? AbortSignal.timeout(
+            Math.max(0, Math.round(began + USUAL_MS - USUAL_WRAP_UP_MS - performance.now())),
+          )
+        : undefined;
     const shrunk = await shrinkOnRealNodes(
       test,
       { plan, result, history, annotations },
-      { results, end },
+      { results, end, enough },
       print,
     );
     return shrunk ?? { folder, plan, result };

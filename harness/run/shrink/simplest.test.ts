@@ -22,7 +22,7 @@ function trialsOf(fails: (test: string, run: number) => boolean, budget = Infini
 }
 
 const guessesOf = (length: number): Guess<string>[] =>
-  Array.from({ length }, (_, i) => ({ test: `${i}`, smaller: [`${i} small`], longer: [`${i} long`] }));
+  Array.from({ length }, (_, i) => ({ test: `${i}`, smaller: [`${i} small`], stronger: [`${i} long`] }));
 
 test('the first right guess is found, at the cost of one run for each wrong guess', async () => {
   await fc.assert(
@@ -40,7 +40,7 @@ test('the result has really failed, and is reliable if any test has proved to be
     fc.asyncProperty(fc.func(fc.boolean()), fc.nat(60), async (fails, budget) => {
       const [guesses, trials] = [guessesOf(5), trialsOf(fails, budget)];
       const found = await simplestOf(guesses, trials);
-      const rates = guesses.flatMap((one) => [one.test, ...one.smaller, ...one.longer]).map(trials.rateOf);
+      const rates = guesses.flatMap((one) => [one.test, ...one.smaller, ...one.stronger]).map(trials.rateOf);
       const rate = trials.rateOf(found ?? 'none');
       expect(rate.failures > 0).toBe(rates.some(({ failures }) => failures > 0));
       expect(isReliable(rate)).toBe(rates.some(isReliable));
@@ -48,7 +48,7 @@ test('the result has really failed, and is reliable if any test has proved to be
   );
 });
 
-test('a smaller form is preferred if it is reliable, and a longer form if the guess is not', async () => {
+test('a smaller form is preferred if it is reliable, and a stronger form if the guess is not', async () => {
   const always = trialsOf(() => true);
   expect(await simplestOf(guessesOf(2), always)).toBe('0 small');
   const rarely = trialsOf((name, run) => name === '0 long' || run === 0);

@@ -22,8 +22,8 @@ export interface Guess<Test> {
   readonly test: Test;
   /** Smaller forms of the test, smallest first. They are tried if the test fails. */
   readonly smaller: readonly Test[];
-  /** Longer forms of the test, shortest first. They are tried if the test fails too rarely. */
-  readonly longer: readonly Test[];
+  /** Forms of the test with a denser load or more time. They are tried in order if the test fails too rarely. */
+  readonly stronger: readonly Test[];
 }
 
 export const isReliable = ({ runs, failures }: FailureRate): boolean =>
@@ -40,7 +40,7 @@ export async function simplestOf<Test>(
   trials: Trials<Test>,
 ): Promise<Test | undefined> {
   const hasFailed = (test: Test): boolean => trials.rateOf(test).failures > 0;
-  for (const [i, { test, smaller, longer }] of guesses.entries()) {
+  for (const [i, { test, smaller, stronger }] of guesses.entries()) {
     if (trials.rateOf(test).runs === 0) {
       // The later guesses are passed too, because they may run side by side with this one.
       const untried = guesses.slice(i).flatMap((one) => (trials.rateOf(one.test).runs > 0 ? [] : [one.test]));
@@ -51,13 +51,13 @@ export async function simplestOf<Test>(
       if (trials.rateOf(one).runs === 0) await trials.run([one], () => false);
       if (hasFailed(one) && (await provesReliable(one, trials))) return one;
     }
-    for (const one of [test, ...longer]) if (await provesReliable(one, trials)) return one;
+    for (const one of [test, ...stronger]) if (await provesReliable(one, trials)) return one;
   }
   // This is Laplace's estimate, under which one failure in one run counts for less than three in four.
   const chanceOf = (test: Test): number =>
     (trials.rateOf(test).failures + 1) / (trials.rateOf(test).runs + 2);
   return guesses
-    .flatMap(({ test, smaller, longer }) => [...smaller, test, ...longer])
+    .flatMap(({ test, smaller, stronger }) => [...smaller, test, ...stronger])
     .filter(hasFailed)
     .toSorted((a, b) => chanceOf(b) - chanceOf(a))[0];
 }
