@@ -71,7 +71,7 @@ export interface SeenLine {
 }
 
 /** What is known about the clocks of a run's nodes. */
-export interface Clocks {
+export interface LogClocks {
   /** True if all nodes read the same clock, as long as no fault skews it. */
   readonly areShared: boolean;
   /** The faults that may have skewed clocks. */
@@ -100,7 +100,7 @@ interface Entry<Line extends SeenLine = SeenLine> {
  */
 export function inWrittenOrder<Line extends SeenLine>(
   lines: readonly Line[],
-  { areShared, skews }: Clocks,
+  { areShared, skews }: LogClocks,
 ): TimedLine<Line>[] {
   const entries = lines.map((line): Entry<Line> => {
     const { node, at, text } = line;

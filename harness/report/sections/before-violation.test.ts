@@ -108,3 +108,14 @@ test('a burst of output displaces neither the lines at the election nor those at
   const shown = text.match(/noise/g)?.length ?? 0;
   expect([shown <= 400, omitted.reduce((sum, count) => sum + count, shown)]).toEqual([true, 5000]);
 });
+
+test('a node that has been restarted but is not ready yet is starting', async () => {
+  const evidence = { outcome: 'confirmed', how: 'seen' };
+  const kill = annotation(11, {
+    name: 'fault',
+    nodes: ['n1', 'n2'],
+    details: { fault: 'kill', leaves: 'dead', evidence },
+  });
+  const start = annotation(12.1, { name: 'start', nodes: ['n1'], details: { since: 12e9 } });
+  expect(sectionOf({ ...(await runWith({})), annotations: [kill, start] })).toContain('n1 starting n2 down');
+});

@@ -133,6 +133,8 @@ function changesOf({ annotations, states = [] }: RunFiles, until: number): Row[]
     own.some(
       (one) =>
         one.node === node &&
+        // A line that was seen just after the violation may have been written before it.
+        (one.at <= until || one.at > until + TAIL) &&
         (term !== undefined && one.term !== undefined
           ? one.term === term
           : since - LEAD <= one.at && one.at <= at),
@@ -165,11 +167,16 @@ function changesOf({ annotations, states = [] }: RunFiles, until: number): Row[]
 /** Renders what each node had last reported at a time. A column is left out if no node has a value for it. */
 function nodeTable({ plan, annotations, states = [] }: RunFiles, at: number): Html | '' {
   const intervals = nodeIntervals(annotations, recordedFaults(annotations), Infinity);
+  const restarts = restartsOf(annotations);
   const hasPolls = intervals.some(({ role }) => role === 'leader');
   const rows = plan.nodes.slice(0, MOST_NODES).map((node) => {
     const current = intervals.filter((one) => one.node === node && one.from <= at && at < one.to);
     const polled = current.find(({ role }) => role !== undefined);
     const halted = current.find(({ role }) => role === undefined);
+    // A fault ends only when its nodes are ready, but they may respond as soon as they have been restarted.
+    const isStarting =
+      halted?.kind !== 'paused' &&
+      restarts.some((one) => one.node === node && (halted?.from ?? at) < one.at && one.at <= at);
     const cell = (kind: string, otherwise: string | number | undefined): Html | undefined => {
       const last = states.findLast((one) => one.node === node && one.kind === kind && one.from <= at * 1e9);
       if (last && (at * 1e9 <= last.to || otherwise === undefined)) {
@@ -185,7 +192,7 @@ function nodeTable({ plan, annotations, states = [] }: RunFiles, at: number): Ht
     return {
       node,
       cells: [
-        halted ? html`<b>${halted.label}</b>${role && html`, last ${role}`}` : role,
+        halted ? html`<b>${isStarting ? 'starting' : halted.label}</b>${role && html`; ${role}`}` : role,
         cell('term', polled?.term),
         cell('log', undefined),
       ],

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import register from '../../../workloads/register.ts';
 import set from '../../../workloads/set.ts';
-import { loadsFor, type LoadRequest } from './loads.ts';
+import { loadsFor, type OriginalLoad } from './loads.ts';
 
 function loadsOf(
   workload: typeof register | typeof set,
@@ -21,7 +21,7 @@ function loadsOf(
     counterexample: {
       anomaly: {},
       operations: used.map((f, id) => ({ id, f })),
-    } as unknown as LoadRequest['counterexample'],
+    } as unknown as OriginalLoad['counterexample'],
     usualRate: 300,
   });
 }

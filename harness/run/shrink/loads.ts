@@ -15,7 +15,7 @@ const MOST_RATE = 1e6;
 
 type Load = Pick<TestOptions, 'rate' | 'clients' | 'with'>;
 
-export interface LoadRequest {
+export interface OriginalLoad {
   readonly options: TestOptions;
   readonly plan: Pick<Plan, 'phases' | 'clients' | 'workload'>;
   readonly workload: {
@@ -35,7 +35,7 @@ export interface LoadRequest {
  * clients, so that some are free while others wait for a failed node, and a mix that resembles the counterexample. The
  * `dense` load also has a higher rate, most of which goes to reads if a read went wrong.
  */
-export function loadsFor(request: LoadRequest): { readonly focused: Load; readonly dense: Load } {
+export function loadsFor(request: OriginalLoad): { readonly focused: Load; readonly dense: Load } {
   const { options, plan, usualRate } = request;
   const loadWith = (readFactor: number): Load => {
     const mix = { ...options.with, ...mixFor(request, readFactor) };
@@ -59,7 +59,7 @@ export function loadsFor(request: LoadRequest): { readonly focused: Load; readon
  * weight rather than a fraction
  */
 function mixFor(
-  { plan, workload, names, counterexample }: LoadRequest,
+  { plan, workload, names, counterexample }: OriginalLoad,
   readFactor: number,
 ): Record<string, number> {
   const { operations = [], anomaly } = counterexample ?? {};
