@@ -18,6 +18,7 @@
 #                                 and directories inherit the owner and permissions of their parent directory, but a
 #                                 file is executable only if it begins with #!.
 #     make-folder PID PATH        Create a directory in the same way.
+#     empty-folder PID PATH       Remove everything in a directory, without following symbolic links.
 #     read-file PID PATH          -> ok CONTENT
 #     identify PATH               -> ok BOOT:DEVICE:INODE, or only `ok` if there is no such file.
 #     filter (NAME SCRIPT)...     Execute nft commands, separated by `;`, as one transaction in the namespace NAME.
@@ -162,6 +163,22 @@ sub make_folder {
     return;
 }
 
+sub empty_folder {
+    my ($pid, $path) = @_;
+    in_root_of($pid, sub { remove_entries(decode($path)); '' });
+    return;
+}
+
+sub remove_entries {
+    my ($folder) = @_;
+    opendir(my $entries, $folder) or die "$folder: $!\n";
+    for my $path (map { "$folder/$_" } grep { $_ ne '.' && $_ ne '..' } readdir $entries) {
+        my $is_folder = !-l $path && -d _;
+        if ($is_folder) { chmod 0700, $path; remove_entries($path) }
+        ($is_folder ? rmdir $path : unlink $path) or die "$path: $!\n";
+    }
+}
+
 # Creates the missing directories of a path, and returns the `stat` of the last directory.
 sub make_folders {
     my ($parent, @folder) = ('', stat '/');
@@ -266,5 +283,6 @@ return {
     container => \&container, 'container-processes' => \&container_processes, 'container-state' => \&container_state,
     hold => \&hold, adopt => sub { $adopted{ $_[0] } = 1; return }, signal => \&send_signal, filter => \&filter,
     'make-folder' => \&make_folder, 'write-file' => \&write_file, 'read-file' => \&read_file, finish => sub { exit 0 },
+    'empty-folder' => \&empty_folder,
     identify => \&identify, 'namespace-path' => sub { "/proc/$$/fd/" . fileno(main::namespace($_[0])->{handle}) },
 };

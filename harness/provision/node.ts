@@ -265,6 +265,14 @@ export class SandboxedNode extends AnyNode<SandboxedNodeRequest> implements Node
     await this.logged('files written', () => this.#saveFiles(files), Object.keys(files));
   }
 
+  async wipe(): Promise<void> {
+    if ((await this.state()) !== 'dead') throw new Error(`${this.name} must be killed before it is wiped`);
+    await this.logged('wipe', async () => {
+      await this.agent.request('empty-folder', this.sandbox.container.pid, encode(this.member.data));
+      await this.#saveFiles(this.#recipe.files ?? {});
+    });
+  }
+
   /** Throws an error that includes the node's last output if the node exited right after it was started. */
   async assertRuns(): Promise<void> {
     const status = await this.exitStatus();

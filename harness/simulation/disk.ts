@@ -82,6 +82,22 @@ export class SimulatedDisk implements NodeDisk {
     }
   }
 
+  /** Replaces everything in the data directory with these files, durably. */
+  wipe(files: Readonly<Record<string, string>>): void {
+    this.#empty(this.#dataFolder);
+    this.#damaged.clear();
+    this.writeFiles(files);
+    this.fileSystem.syncAll();
+  }
+
+  #empty(folder: string): void {
+    for (const [name, type] of this.#perform<FolderEntry[]>('readdir', folder)) {
+      const path = posix.join(folder, name);
+      if (type === FOLDER) this.#empty(path);
+      this.#perform(type === FOLDER ? 'rmdir' : 'unlink', path);
+    }
+  }
+
   /** Returns the contents of the regular files in the data directory, keyed by relative path. */
   contents(folder = ''): ReadonlyMap<string, Buffer> {
     const at = (path: string): string => posix.join(this.#dataFolder, path);

@@ -37,6 +37,24 @@ describe.skipIf(!unlessInside.here)(`local${unlessInside.reason}`, () => {
       .toEqual(before.filter((line) => line.includes('sleep')));
   });
 
+  test('a power failure does not undo a wipe', async ({ skip }) => {
+    const reason = await localRuntime().whyUnavailable?.('disk');
+    if (reason !== undefined) skip(reason);
+    const command = ['sleep', '1000'];
+    const withDisk = {
+      ...spec(command, 'wiped'),
+      failingDisks: true,
+      recipe: () => ({ command, files: { 'a/b': 'x' } }),
+    };
+    await using cluster = await localRuntime().provision(withDisk, new AbortController().signal);
+    const [n1] = cluster.nodes as [Node];
+    await n1.write?.({ 'a/b': 'changed', 'old/file': 'y' });
+    await n1.kill();
+    await n1.wipe?.();
+    await n1.disk?.crash({ pages: 0, names: 0 });
+    expect(await n1.disk?.files()).toEqual([{ path: 'a/b', size: 1 }]);
+  });
+
   test('the exit status of a dead node is known', async () => {
     await using cluster = await provision(['sh', '-c', 'sleep 0.5; exit 7']);
     const [n1] = cluster.nodes as [Node];

@@ -113,6 +113,20 @@ export function runtimeConformance(
       expect(one.member?.name).toBe('n3');
     });
 
+    test('a dead node can be wiped, and then starts as it did the first time', async () => {
+      const one = node('n3');
+      await one.write?.({ 'old/er/.file': 'x' });
+      await one.exec?.(['ln', '-s', '..', 'old/link']);
+      await expect(one.wipe?.()).rejects.toThrow('n3 must be killed before it is wiped');
+      await one.kill();
+      await one.wipe?.();
+      await one.start();
+      await waitUntilReady(one);
+      expect(await ask(one, 'boots')).toBe('1');
+      expect((await one.exec?.(['ls', '-A']))?.stdout.split('\n')).not.toContain('old');
+      expect((await one.exec?.(['cat', 'config/name']))?.stdout.trim()).toBe('n3');
+    });
+
     test('the size of a node includes its memory and its files', async () => {
       const size = () => node('n2').size?.();
       const before = await size();

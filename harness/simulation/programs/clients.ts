@@ -52,7 +52,7 @@ const nodes = members.map((fields): Node => {
     return `${host}:${ports[port]}`;
   };
   const remote =
-    (method: 'start' | 'kill' | 'stop' | 'pause' | 'resume' | 'state' | 'write') =>
+    (method: 'start' | 'kill' | 'stop' | 'pause' | 'resume' | 'state' | 'write' | 'wipe') =>
     (...args: unknown[]): Promise<never> => {
       const request = Promise.withResolvers<unknown>();
       nodeRequests.set(++lastNodeRequest, request);
@@ -70,6 +70,7 @@ const nodes = members.map((fields): Node => {
     resume: remote('resume'),
     state: remote('state'),
     write: remote('write'),
+    wipe: remote('wipe'),
     lastLines: () => channel.refuse('nodeAccess', 'node.lastLines'),
     exec: () => channel.refuse('nodeAccess', 'node.exec'),
   };

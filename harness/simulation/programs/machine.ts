@@ -2,7 +2,7 @@
  * Simulates a machine that runs a Node program. The machine's clocks, disk and output persist across restarts of the
  * program.
  */
-import type { ClusterSpec, ExitStatus, Member, Node, NodeSize } from '../../runtime.ts';
+import type { ClusterSpec, ExitStatus, Member, Node, NodeSize, Recipe } from '../../runtime.ts';
 import { Clocks } from '../clocks.ts';
 import { SimulatedDisk } from '../disk.ts';
 import type { Printed } from '../output.ts';
@@ -145,8 +145,12 @@ export class ProgramMachine implements ProcessContext {
     return text === '' ? [] : this.world.withoutFolders(text).trimEnd().split('\n').slice(-count);
   }
 
-  /** Returns the interface through which the driver and the faults control this machine. */
-  asNode(member: Member, { log }: Pick<ClusterSpec, 'log'>): Node {
+  /**
+   * Returns the interface through which the driver and the faults control this machine.
+   *
+   * @param initialFiles the files that the machine has after {@link Node.wipe}
+   */
+  asNode(member: Member, { log }: Pick<ClusterSpec, 'log'>, initialFiles: Recipe['files'] = {}): Node {
     const { name } = this;
     const logged =
       <Args extends unknown[], T>(action: string, act: (...args: Args) => T) =>
@@ -170,6 +174,10 @@ export class ProgramMachine implements ProcessContext {
       lastLines: (count) => this.lastLines(count),
       readOutput: () => this.#readOutput(),
       write: async (files) => this.disk.writeFiles(files),
+      wipe: logged('wipe', () => {
+        if (this.isUp) throw new Error(`${name} must be killed before it is wiped`);
+        this.disk.wipe(initialFiles);
+      }),
       disk: this.disk,
       clock: { ...clock, set: (...args) => clock.set(...args).then(() => this.process?.clockChanged()) },
     };

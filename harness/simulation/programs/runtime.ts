@@ -130,7 +130,7 @@ function startCluster(
     });
     machine.disk.writeFiles(recipe.files ?? {});
     machine.disk.fileSystem.syncAll();
-    return machine.asNode(member, spec);
+    return machine.asNode(member, spec, recipe.files);
   });
   remote.connect(addClients(world, { systemUrl, members, ports, settings }), nodes);
   for (const machine of world.machines) machine.start();
