@@ -35,6 +35,11 @@ export interface RuntimeTraits {
    * node may be able to take over from the coordinator of a commit.
    */
   readonly mayNeedEveryNode: boolean;
+  /**
+   * True if only the protocol itself can erase a node's data. It is then harmless to add a node that is still a member,
+   * and the protocol's own reports show whether a change of members went wrong.
+   */
+  readonly erasesItself: boolean;
 }
 
 /**
@@ -52,5 +57,6 @@ export function traitsOf(runtime: RuntimeName, system: Pick<System, 'simulation'
     isReadyWhileRunning: isOnKit,
     electsQuickly: isOnKit,
     mayNeedEveryNode: isOnKit,
+    erasesItself: isSimulated && isOnKit,
   };
 }

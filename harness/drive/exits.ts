@@ -176,15 +176,14 @@ export class NodeExits implements Disposable {
   async detect(isLast = false): Promise<void> {
     await Promise.all(this.#watches.values().map((watch) => this.#examine(watch, isLast)));
     this.#decide(isLast);
-    for (const { node, life, failedStarts } of this.#watches.values())
-      if (
-        life.isOver &&
-        life.sent === undefined &&
-        node.restartedBy === undefined &&
-        failedStarts < FAILED_STARTS &&
-        !isLast
-      )
-        this.#request.onDown(node);
+    for (const { node } of this.#watches.values())
+      if (this.needsRestart(node) && !isLast) this.#request.onDown(node);
+  }
+
+  /** Returns whether a node has been seen to exit on its own, and is worth starting again. */
+  needsRestart({ name, restartedBy }: Node): boolean {
+    const { life, failedStarts } = this.#watches.get(name) as Watch;
+    return life.isOver === true && !life.sent && restartedBy === undefined && failedStarts < FAILED_STARTS;
   }
 
   #intercepted(watch: Watch): Watch['own'] {
@@ -235,6 +234,7 @@ export class NodeExits implements Disposable {
   #observedSystem(system: System): System {
     const { membership, failpoints } = system;
     const watchOf = ({ name }: Node): Watch => this.#watches.get(name) as Watch;
+    const [add, join] = [membership?.add?.bind(membership), membership?.join?.bind(membership)];
     const own: Partial<System> = {
       membership: membership && {
         list: (...request) => membership.list(...request),
@@ -242,7 +242,8 @@ export class NodeExits implements Disposable {
           (watchOf(node).isChangingMembership = true),
           membership.remove(node, ...rest)
         ),
-        add: (node, ...rest) => ((watchOf(node).isChangingMembership = true), membership.add(node, ...rest)),
+        add: add && ((node, ...rest) => ((watchOf(node).isChangingMembership = true), add(node, ...rest))),
+        join: join && ((node, ...rest) => ((watchOf(node).isChangingMembership = true), join(node, ...rest))),
         promote: membership.promote?.bind(membership),
       },
       failpoints: failpoints && {

@@ -4,7 +4,7 @@
  */
 import { expect, test } from 'vitest';
 import type { Node } from '../runtime.ts';
-import type { MemberRole, Membership, System } from '../system.ts';
+import type { MemberRole, Membership, MembershipContext, System } from '../system.ts';
 import { traitsOf } from '../traits.ts';
 import { membersOf, type RunMembers } from './members.ts';
 import type { Readiness } from './ready.ts';
@@ -19,20 +19,29 @@ interface Given {
   /** How n1 fails on each of its next starts. Once the list is used up, it starts normally and becomes ready. */
   readonly starts?: ('ends' | 'hangs')[];
   readonly hangs?: boolean;
+  /** Whether a new node asks to join, instead of being added. */
+  readonly joins?: boolean;
+  /** A member that lists n1 whatever happens. */
+  readonly outdated?: string;
+  readonly restartsOthers?: boolean;
   readonly membership?: Partial<Membership>;
 }
 
 /** Creates three nodes that record every action performed on them. */
-function cluster({ role, dead = [], refusing = [], starts = [], hangs = false, membership }: Given = {}) {
+function cluster(given: Given = {}) {
+  const { dead = [], refusing = [], starts = [], hangs = false, membership, joins = false } = given;
   const time = virtualTime();
   const did: string[] = [];
   const down = new Set(dead);
+  let { role } = given;
   let isHanging = hangs;
   const nodes = ['n1', 'n2', 'n3'].map((name) => ({
     name,
     state: async () => (down.has(name) ? 'dead' : 'running'),
     kill: async () => void (down.add(name), did.push(`kill ${name}`)),
+    wipe: async () => void did.push(`wipe ${name}`),
     start: async () => {
+      if (!down.has(name)) return;
       const start = starts.shift();
       did.push(`start ${name}`);
       isHanging = start === 'hangs';
@@ -40,9 +49,13 @@ function cluster({ role, dead = [], refusing = [], starts = [], hangs = false, m
     },
     lastLines: () => [],
   })) as unknown as readonly [Node, Node, Node];
-  const ask = (at: Node, change?: string): void => {
+  const ask = (at: Node): void => {
     if (refusing.includes(at.name)) throw new Error(`${at.name} refuses`);
-    if (change) did.push(`${change} at ${at.name}`);
+  };
+  const change = (at: Node, what: string, to: MemberRole | undefined): void => {
+    ask(at);
+    did.push(`${what} at ${at.name}`);
+    role = to;
   };
   const system: Partial<System> = {
     readySeconds: 1,
@@ -54,29 +67,35 @@ function cluster({ role, dead = [], refusing = [], starts = [], hangs = false, m
         ask(at);
         const others = ['n2', 'n3'].map((node) => ({ node, id: node, role: 'voter' as const }));
         // A removed node still believes that it is a voter.
-        const own = role ?? (at.name === 'n1' ? 'voter' : undefined);
+        const own = role ?? (at.name === 'n1' || at.name === given.outdated ? 'voter' : undefined);
         return own ? [...others, { node: 'n1', id: 'n1', role: own }] : others;
       },
-      remove: async ({ name }, at) => ask(at, `remove ${name}`),
-      add: async ({ name }, at, _, as) => ask(at, `add ${name} as ${as}`),
-      promote: async ({ name }, at) => ask(at, `promote ${name}`),
+      remove: async ({ name }, at) => change(at, `remove ${name}`, undefined),
+      [joins ? 'join' : 'add']: async ({ name }: Node, at: Node, _: unknown, as: MemberRole) =>
+        change(at, `${joins ? 'join' : 'add'} ${name} as ${as}`, as),
+      promote: async ({ name }, at) => change(at, `promote ${name}`, 'voter'),
       ...membership,
     },
   };
   const readiness = { system, time, traits: traitsOf('sim', {}) } as unknown as Readiness;
-  const join = (as: MemberRole, first?: Node) =>
-    time.run(async () => membersOf(readiness, nodes)?.join(nodes[0], as, undefined, first));
-  return { time, did, nodes, readiness, join };
+  const changes: string[] = [];
+  const members = membersOf(readiness, nodes, undefined, {
+    onChange: (what) => void changes.push(what),
+    onErased: () => {},
+    needsRunning: (node) => void (given.restartsOthers && node.start()),
+  }) as RunMembers;
+  const join = (as: MemberRole, first?: Node) => time.run(() => members.join(nodes[0], as, undefined, first));
+  return { time, did, changes, nodes, readiness, members, join };
 }
 
+const refused = (): Promise<never> => Promise.reject(new Error('refused'));
 const added = (as: MemberRole, at = 'n2') => ['kill n1', `add n1 as ${as} at ${at}`, 'start n1'];
 
 test.each<readonly [string, Given, MemberRole, readonly string[]]>([
   ['a voter that is ready is left alone', { role: 'voter' }, 'voter', []],
   ['so is a learner', { role: 'learner' }, 'learner', []],
   ['a removed node is added', {}, 'voter', added('voter')],
-  ['a dead voter is replaced', { role: 'voter', dead: ['n1'] }, 'voter', added('voter')],
-  ['a voter that is not ready is replaced', { role: 'voter', hangs: true }, 'voter', added('voter')],
+  ['a dead voter is started with its data', { role: 'voter', dead: ['n1'] }, 'voter', ['start n1']],
   ['a learner is promoted', { role: 'learner' }, 'voter', ['promote n1 at n2']],
   ['a dead learner is replaced', { role: 'learner', dead: ['n1'] }, 'voter', added('voter')],
   [
@@ -94,10 +113,64 @@ test.each<readonly [string, Given, MemberRole, readonly string[]]>([
     added('voter', 'n3'),
   ],
   ['a node that ends is added again', { starts: ['ends'] }, 'voter', [...added('voter'), ...added('voter')]],
+  [
+    'members that have exited are restarted',
+    { dead: ['n2', 'n3'], restartsOthers: true },
+    'voter',
+    ['start n2', 'start n3', ...added('voter')],
+  ],
+  [
+    'a node that asks to join is wiped and started first',
+    { joins: true },
+    'voter',
+    ['kill n1', 'wipe n1', 'start n1', 'join n1 as voter at n2'],
+  ],
+  [
+    'such a node is removed before it is wiped',
+    { joins: true, role: 'learner', dead: ['n1'] },
+    'voter',
+    ['kill n1', 'remove n1 at n2', 'wipe n1', 'start n1', 'join n1 as voter at n3'],
+  ],
 ])('%s', async (_, given, as, expected) => {
   const { did, join } = cluster(given);
   await join(as);
-  expect(did).toEqual(expected);
+  const withoutMember = (what: string): string => (given.joins ? what.replace(/ at n\d/, '') : what);
+  expect(did.map(withoutMember)).toEqual(expected.map(withoutMember));
+});
+
+test.each<Given>([
+  { role: 'voter', hangs: true },
+  { joins: true, outdated: 'n3' },
+])('a node that a member still lists as a voter is not erased: %j', async (given) => {
+  const { did, join } = cluster(given);
+  await expect(join('voter')).rejects.toThrow(/did not become ready|n1 was still listed/);
+  expect(did.filter((what) => /^(add|wipe)/.test(what))).toEqual([]);
+});
+
+test.each<readonly [Partial<Membership>, readonly string[]]>([
+  [{}, ['n2 no longer lists n1', 'n2 lists n1 as a learner', 'n2 lists n1 as a voter']],
+  [{ remove: refused }, []],
+])('only the changes that happened are confirmed (%#)', async (membership, expected) => {
+  const { time, changes, nodes, members, join } = cluster({ role: 'voter', membership });
+  await time.run(() => members.remove(nodes[0], nodes[1]).catch(() => {}));
+  await join('learner');
+  await join('voter');
+  expect(changes).toEqual(expected);
+});
+
+test('a node that vanishes after it has rejoined is reported, and not replaced', async () => {
+  const { time, did, nodes, readiness, members, join } = cluster();
+  await join('voter');
+  await readiness.system.membership?.remove(nodes[0], nodes[1], {} as MembershipContext);
+  await time.run(() => members.restore(() => {}));
+  expect(did).toEqual([...added('voter'), 'remove n1 at n2']);
+  expect(await time.run(() => members.disagreement(false))).toMatch(/although it was added again$/);
+});
+
+test('a node that the system claims to have added, but does not list, has not joined', async () => {
+  const { changes, join } = cluster({ membership: { add: async () => {} } });
+  await expect(join('voter')).rejects.toThrow('n1 was added, but was not listed as a voter within 60 s');
+  expect(changes).toEqual([]);
 });
 
 test('the preferred member is asked first', async () => {
@@ -128,10 +201,10 @@ test('the only voter may answer for itself', async () => {
 });
 
 test.each<readonly [Given, readonly string[]]>([
-  [{}, added('voter')],
-  [{ role: 'learner' }, ['promote n1 at n2']],
+  [{ role: 'voter' }, added('voter')],
+  [{ role: 'learner', membership: { remove: refused } }, ['promote n1 at n2']],
   // A dead voter needs no action here, because it is restarted later with its data.
-  [{ role: 'voter', dead: ['n1'] }, []],
+  [{ role: 'voter', dead: ['n1'], membership: { remove: refused } }, []],
 ])(
   'after the faults, a node whose removal was requested becomes a voter again: %j',
   async (given, expected) => {
@@ -139,8 +212,13 @@ test.each<readonly [Given, readonly string[]]>([
     const members = membersOf(readiness, nodes) as RunMembers;
     await time.run(() => members.restore(() => {}));
     expect(did).toEqual([]);
-    await time.run(() => members.remove(nodes[0], nodes[1]).then(() => members.restore(() => {})));
-    expect(did).toEqual(['remove n1 at n2', ...expected]);
+    await time.run(() =>
+      members
+        .remove(nodes[0], nodes[1])
+        .catch(() => {})
+        .then(() => members.restore(() => {})),
+    );
+    expect(did.filter((what) => !what.startsWith('remove'))).toEqual(expected);
   },
 );
 

@@ -1,6 +1,6 @@
 import type { FaultContext, Members } from '../fault.ts';
 import type { Node } from '../runtime.ts';
-import type { MembershipContext, MemberRole } from '../system.ts';
+import type { ClusterMember, MembershipContext, MemberRole } from '../system.ts';
 import type { Time } from '../time.ts';
 import { untilReady, type Readiness } from './ready.ts';
 import { messageOf, withTimeout } from './timeout.ts';
@@ -16,6 +16,10 @@ const joinTimeoutMs = 60_000;
 const readyTimeoutMs = 5000;
 /** How long the nodes may take to agree on their members at the end of a run. */
 const agreeTimeoutMs = 30_000;
+/** How long a node that has joined may be missing from the lists before it is added again. */
+const listedTimeoutMs = 5000;
+/** While a node is joining, the members that have exited are restarted this often. */
+const restartMs = 2000;
 
 /** The members of the cluster during one run. Only a node whose membership a fault has asked to change is ever replaced. */
 export interface RunMembers extends Members {
@@ -26,6 +30,33 @@ export interface RunMembers extends Members {
    * respond are ignored. If `waits` is true, the nodes get some time to agree.
    */
   disagreement(waits: boolean): Promise<string | undefined>;
+  /** Returns whether a request may have taken a node's vote, so that the node need not become ready after a restart. */
+  mayLackVote(node: Node): boolean;
+}
+
+/** What the driver does while the members change. */
+export interface MemberEvents {
+  /** Called once for each requested change that another member's list has confirmed. */
+  onChange(what: string, node: string): void;
+  /** Called before a node starts without its data. */
+  onErased(node: string): void;
+  /** Called repeatedly for each member while a node is joining, because that may need a majority of them. */
+  needsRunning(node: Node): void;
+}
+
+/**
+ * What is known about a node's membership. A `leaving` node's removal was requested, but may have been refused. A
+ * `joining` node may have lost its data, and is not known to be a member yet.
+ */
+type Standing = MemberRole | 'leaving' | 'removed' | 'joining';
+
+/** The arguments of {@link Members.join}. */
+interface Joining {
+  readonly node: Node;
+  readonly as: MemberRole;
+  readonly note?: FaultContext['note'] | undefined;
+  readonly first?: Node | undefined;
+  readonly onAccepted?: (() => void) | undefined;
 }
 
 /**
@@ -39,44 +70,101 @@ export function membersOf(
   readiness: Readiness,
   nodes: readonly Node[],
   interrupted: AbortSignal = new AbortController().signal,
+  events?: MemberEvents,
 ): RunMembers | undefined {
   const { system, settings, time } = readiness;
   const { membership } = system;
   if (membership === undefined || nodes.some(({ restartedBy }) => restartedBy !== undefined))
     return undefined;
+  const { erasesItself } = readiness.traits;
+  const add = membership.add?.bind(membership);
+  const askToJoin = membership.join?.bind(membership);
+  const promote = membership.promote?.bind(membership);
   const request = <T>(work: (context: MembershipContext) => Promise<T>): Promise<T> =>
     withTimeout(time, changeTimeoutMs, undefined, (signal) => work({ settings, time, signal, nodes }));
-  const list: Members['list'] = (at) => request((context) => membership.list(at, context));
-  /** The nodes that a fault has asked to remove or to add. */
-  const changed = new Set<string>();
+  /** Has an entry for each node that a fault has asked to remove or to add. */
+  const standings = new Map<Node, Standing>();
+  const standingOf = (node: Node): Standing => standings.get(node) ?? 'voter';
+  const mayVote = (node: Node): boolean => ['voter', 'leaving'].includes(standingOf(node));
+  /** The nodes for which a removal has failed, and so may still take effect. */
+  const doubted = new Set<Node>();
+  /** Returns whether a node has rejoined for certain. If it then vanishes from a list, that is the system's doing. */
+  const hasRejoined = (node: Node): boolean =>
+    !erasesItself && standings.get(node) === 'voter' && !doubted.has(node);
+  /** The requested changes that no list has confirmed yet. A role of undefined stands for a removal. */
+  const unconfirmed = new Map<Node, MemberRole | undefined>();
 
-  const viaAnother = <T>(
-    node: Node,
-    first: Node | undefined,
-    what: string,
-    work: (at: Node) => Promise<T>,
-  ): Promise<T> => askAnyOf(time, interrupted, othersOf(node, nodes, first), what, work);
+  const confirmChanges = (at: Node, listed: readonly ClusterMember[]): void => {
+    if (!mayVote(at) || roleIn(listed, at) !== 'voter') return;
+    for (const [node, role] of unconfirmed) {
+      if (node === at || roleIn(listed, node) !== role) continue;
+      unconfirmed.delete(node);
+      if (role === undefined) standings.set(node, 'removed');
+      const what = role ? `lists ${node.name} as a ${role}` : `no longer lists ${node.name}`;
+      events?.onChange(`${at.name} ${what}`, node.name);
+    }
+  };
+
+  const list: Members['list'] = (at) => {
+    const listing = request((context) => membership.list(at, context));
+    return erasesItself ? listing : listing.then((listed) => (confirmChanges(at, listed), listed));
+  };
+
+  /** Returns the nodes to ask about a node. A former member is of no use, because its list may be outdated. */
+  const othersFor = ({ node, first }: Pick<Joining, 'node' | 'first'>): readonly Node[] =>
+    othersOf(node, erasesItself ? nodes : nodes.filter(mayVote), first);
+
+  const viaAnother = <T>(joining: Joining, what: string, work: (at: Node) => Promise<T>): Promise<T> =>
+    askAnyOf(time, interrupted, othersFor(joining), what, work);
+
+  const accepted = ({ node, as, onAccepted }: Joining): void => {
+    unconfirmed.set(node, as);
+    onAccepted?.();
+  };
+
+  /**
+   * Removes a node if any member still lists it. A node that asks to join loses its data before the cluster hears of
+   * it, and must not come back as a member that has forgotten its votes and its log.
+   */
+  const ensureRemoved = (joining: Joining): Promise<void> =>
+    viaAnother(joining, `remove ${joining.node.name}`, async (at) => {
+      const { node } = joining;
+      const others = othersFor(joining).filter((other) => other !== at);
+      const lists = await Promise.all([list(at), ...others.map((other) => list(other).catch(() => []))]);
+      if (lists.every((listed) => roleIn(listed, node) === undefined)) return;
+      await request((context) => membership.remove(node, at, context));
+      throw new Error(`${node.name} was still listed`);
+    });
 
   /**
    * Adds a node to the cluster and starts it. This is retried if the new node's process exits, which happens if it
    * cannot reach a member or if another node has joined in the meantime.
    */
-  const addAndStart = async (
-    node: Node,
-    as: MemberRole,
-    note?: FaultContext['note'],
-    first?: Node,
-  ): Promise<void> => {
+  const addAndStart = async (joining: Joining): Promise<void> => {
+    const { node, as, note } = joining;
     for (const end = time.now() + joinTimeoutMs * 1e6; ; await time.sleep(retryMs)) {
       note?.(`kill ${node.name}, to add it as a new ${as}`, [node.name], {
         actsAs: 'kill',
         replacesMember: true,
       });
       await node.kill();
-      await viaAnother(node, first, `add ${node.name}`, (at) =>
-        request((context) => membership.add(node, at, context, as)),
-      );
+      if (askToJoin) await ensureRemoved(joining);
+      standings.set(node, 'joining');
+      unconfirmed.delete(node);
+      await (add
+        ? viaAnother(joining, `add ${node.name}`, (at) => request((context) => add(node, at, context, as)))
+        : wipe(node));
+      if (!erasesItself) events?.onErased(node.name);
+      if (!askToJoin) accepted(joining);
       await node.start();
+      if (askToJoin)
+        await viaAnother(joining, `let ${node.name} join`, async (at) => {
+          if ((await node.state()) === 'dead') return;
+          // An earlier request may have succeeded without a response.
+          if (roleIn(await list(at), node) === undefined)
+            await request((context) => askToJoin(node, at, context, as));
+          accepted(joining);
+        });
       if (as === 'learner') return;
       try {
         return await untilReady(readiness, node, interrupted);
@@ -88,7 +176,7 @@ export function membersOf(
 
   /** Looks up a node in the cluster's member list. The other nodes are asked first. */
   const memberOn = (node: Node, first?: Node) =>
-    askAnyOf(time, interrupted, [...othersOf(node, nodes, first), node], 'list the members', async (at) => {
+    askAnyOf(time, interrupted, [...othersFor({ node, first }), node], 'list the members', async (at) => {
       const listed = await list(at);
       // A removed node may still list itself as a member. Its own list is therefore trusted only if that list contains no
       // other voter that could be queried instead.
@@ -97,43 +185,110 @@ export function membersOf(
       return listed.find((one) => one.node === node.name);
     });
 
-  const join: Members['join'] = async (node, as, note, first) => {
-    changed.add(node.name);
+  /** Sends the requests that give a node its role, unless it has that role and is ready. */
+  const change = async (joining: Joining): Promise<void> => {
+    const { node, as, first } = joining;
     const member = await memberOn(node, first);
-    const { promote } = membership;
     if (member?.role === 'learner' && as === 'voter' && promote && (await node.state()) === 'running') {
-      await viaAnother(node, first, `promote ${node.name}`, (at) =>
-        request((context) => promote.call(membership, node, at, context)),
-      );
+      const promoteAt = (at: Node) => request((context) => promote(node, at, context));
+      // A learner that has exited will never catch up, and a second promotion may be refused.
+      const promoteIfNeeded = async (at: Node): Promise<void> => {
+        if ((await node.state()) === 'running' && roleIn(await list(at), node) === 'learner')
+          await promoteAt(at);
+      };
+      await viaAnother(joining, `promote ${node.name}`, erasesItself ? promoteAt : promoteIfNeeded);
+      if (!erasesItself && (await node.state()) === 'dead') return await addAndStart(joining);
+      accepted(joining);
       await untilReady(readiness, node, interrupted);
-    } else if (member?.role !== as || !(await isReady(readiness, node)))
-      await addAndStart(node, as, note, first);
+    } else if (member?.role !== as || !(await isReady(readiness, node))) await addAndStart(joining);
+  };
+
+  /** Returns whether a node is still a voter. If so, it must become ready with the data that it has. */
+  const staysVoter = async ({ node, first }: Joining): Promise<boolean> => {
+    const isListed = async (): Promise<boolean> => (await memberOn(node, first))?.role === 'voter';
+    if (!(await isListed())) return false;
+    await node.start();
+    try {
+      await untilReady(readiness, node, interrupted);
+      return true;
+    } catch (error) {
+      if (await isListed()) throw error;
+      return false;
+    }
+  };
+
+  /** Changes a node's role, and waits until a list confirms it. A node whose removal was refused is never erased. */
+  const changeAndConfirm = async (joining: Joining): Promise<void> => {
+    const { node, as, first } = joining;
+    if (mayVote(node) && (await staysVoter(joining))) return void standings.set(node, 'voter');
+    // The first list confirms the removal. It may be outdated, so it does not decide whether the node is added.
+    if (standingOf(node) === 'removed') await memberOn(node, first).then(() => addAndStart(joining));
+    else await change(joining);
+    const end = time.now() + joinTimeoutMs * 1e6;
+    for (let listedAt = time.now(); ; await time.sleep(retryMs / 4, interrupted)) {
+      const role = (await memberOn(node, first))?.role;
+      if (role === as) return void standings.set(node, as);
+      if (time.now() >= end)
+        throw new Error(
+          `${node.name} was added, but was not listed as a ${as} within ${joinTimeoutMs / 1000} s`,
+        );
+      // An earlier request to remove the node may have arrived late.
+      const isLost = role === undefined && time.now() >= listedAt + listedTimeoutMs * 1e6;
+      if (isLost) await addAndStart(joining);
+      if (isLost || role !== undefined) listedAt = time.now();
+    }
+  };
+
+  const join = (joining: Joining): Promise<void> => {
+    const { node, as } = joining;
+    if (hasRejoined(node)) return Promise.resolve();
+    standings.set(node, standingOf(node));
+    const restartOthers = (): void => {
+      for (const other of othersOf(node, nodes.filter(mayVote))) events?.needsRunning(other);
+      timer = time.after(restartMs, restartOthers);
+    };
+    let timer = time.after(restartMs, restartOthers);
+    const joined = (erasesItself ? change : changeAndConfirm)(joining);
+    joined.then(
+      () => (timer.cancel(), erasesItself && standings.set(node, as)),
+      () => timer.cancel(),
+    );
+    return joined;
   };
 
   const disagreementAt = async (at: Node): Promise<string | undefined> => {
     const listed = await list(at).catch(() => undefined);
-    const voters = new Set(listed?.flatMap(({ node, role }) => (role === 'voter' ? node : [])));
-    const missing = listed && nodes.find(({ name }) => !voters.has(name))?.name;
+    const missing = listed && nodes.find((node) => roleIn(listed, node) !== 'voter');
     if (missing === undefined) return undefined;
-    const although = changed.has(missing) ? 'it was added again' : 'nobody asked to remove it';
-    return `${at.name} does not list ${missing} as a voter, although ${although}`;
+    const although = standings.has(missing) ? 'it was added again' : 'nobody asked to remove it';
+    return `${at.name} does not list ${missing.name} as a voter, although ${although}`;
   };
 
   return {
-    learners: membership.promote !== undefined,
+    learners: promote !== undefined,
     list,
-    remove: (node, at) => (
-      changed.add(node.name),
-      request((context) => membership.remove(node, at, context))
-    ),
-    join: (...given) =>
-      join(...given).catch((error: unknown) => {
+    remove(node, at) {
+      if (standingOf(node) !== 'removed') unconfirmed.set(node, undefined);
+      if (standingOf(node) === 'voter') standings.set(node, 'leaving');
+      const removal = request((context) => membership.remove(node, at, context));
+      removal.then(
+        () => standingOf(node) === 'leaving' && standings.set(node, 'removed'),
+        () => doubted.add(node),
+      );
+      return removal;
+    },
+    join: (node, as, note, first, onAccepted) =>
+      join({ node, as, note, first, onAccepted }).catch((error: unknown) => {
         if (!interrupted.aborted) throw error;
       }),
+    mayLackVote: (node) => !erasesItself && standingOf(node) !== 'voter',
     async restore(note) {
-      for (const node of nodes.filter(({ name }) => changed.has(name))) {
-        if ((await memberOn(node))?.role === 'voter') continue;
-        await join(node, 'voter', note);
+      for (const node of nodes.filter((one) => standings.has(one) && !hasRejoined(one))) {
+        if ((await memberOn(node))?.role === 'voter') {
+          standings.set(node, 'voter');
+          continue;
+        }
+        await join({ node, as: 'voter', note });
         note(`${node.name} is a voter again`, [node.name]);
       }
     },
@@ -146,6 +301,15 @@ export function membersOf(
     },
   };
 }
+
+const roleIn = (listed: readonly ClusterMember[], { name }: Node): MemberRole | undefined =>
+  listed.find(({ node }) => node === name)?.role;
+
+const wipe = (node: Node): Promise<void> =>
+  node.wipe?.() ??
+  Promise.reject(
+    new Error(`this runtime cannot wipe ${node.name}, so \`membership.add\` must erase its data`),
+  );
 
 const othersOf = (node: Node, nodes: readonly Node[], first?: Node): readonly Node[] =>
   nodes.filter((one) => one !== node).toSorted((a, b) => Number(b === first) - Number(a === first));

@@ -349,20 +349,33 @@ export class Nemesis implements FaultKnowledge {
    * Nothing is restarted once `signal` is aborted.
    */
   restartSoon(node: Node, signal: AbortSignal): void {
-    const { time, restartMs } = this.#request;
     if (this.#restarting.has(node.name)) return;
     this.#restarting.add(node.name);
     // Queue the restart behind any pending injections. The two must not overlap, because an injection may kill the node.
     this.#lastInjection = this.#lastInjection.then(async () => {
-      const isAffected = this.#activeFaults.nodesAffectedBy(['kill', 'pause']).has(node.name);
-      if (!isAffected && (await node.state().catch(() => undefined)) === 'dead' && !signal.aborted) {
-        this.#annotate('step', `${node.name} has exited and is being restarted`, { nodes: [node.name] });
-        await withTimeout(time, restartMs(), undefined, () => node.start()).catch(() => {});
+      if (
+        !this.keepsDown(node) &&
+        (await node.state().catch(() => undefined)) === 'dead' &&
+        !signal.aborted
+      ) {
+        await this.startExited(node);
         this.noteReady(node.name);
         this.#returning.afterRestart(node, signal);
       }
       this.#restarting.delete(node.name);
     });
+  }
+
+  /** Returns whether an active fault may be keeping a node dead or paused. */
+  keepsDown({ name }: Node): boolean {
+    return this.#activeFaults.nodesAffectedBy(['kill', 'pause']).has(name);
+  }
+
+  /** Starts a node that has exited on its own, even if a fault is being injected. Never rejects. */
+  startExited(node: Node): Promise<void> {
+    const { time, restartMs } = this.#request;
+    this.#annotate('step', `${node.name} has exited and is being restarted`, { nodes: [node.name] });
+    return withTimeout(time, restartMs(), undefined, () => node.start()).catch(() => {});
   }
 
   /** Notes that a node has passed a readiness check, which shows that it is not in the middle of terminating. */

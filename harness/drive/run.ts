@@ -5,6 +5,7 @@ import { errorLine } from '../support/inspect-error.ts';
 import type { Tolerated, Step } from '../fault.ts';
 import type { Phase } from '../record/plan.ts';
 import { seeded, type Random } from '../random.ts';
+import { ignoringFullDisk } from '../record/full-disk.ts';
 import { noJournal } from '../record/heal-journal.ts';
 import type { Node } from '../runtime.ts';
 import { hasElections, intolerancesOf, maxElectionMs } from '../system.ts';
@@ -198,7 +199,25 @@ export class RunDriver {
         ...request,
         restart: (node) => this.#restart(node),
       });
-    const features = featuresOf(request, cluster, (error, during) => recordWrongData(request, error, during));
+    const features = featuresOf(
+      request,
+      cluster,
+      (error, during) => recordWrongData(request, error, during),
+      {
+        onChange: (what, node) =>
+          void ignoringFullDisk(() =>
+            recorder.annotate('step', what, {
+              nodes: [node],
+              details: { actsAs: 'membership', confirmsChange: true },
+            }),
+          ),
+        onErased: (node) => this.#reports.forget(node),
+        needsRunning: (node) => {
+          if (this.#exits.needsRestart(node) && !this.#nemesis.keepsDown(node))
+            void this.#nemesis.startExited(node);
+        },
+      },
+    );
     this.#members = request.plan.faults.length > 0 ? features.members : undefined;
     if (checksProgress(request))
       this.#progress = new ProgressCheck({
@@ -235,6 +254,7 @@ export class RunDriver {
             : maxElectionMs(request.system),
         tolerated: toleratedIn(request),
         delays: cluster.delays,
+        ...(!traits.hasVirtualTime && { realNodes: {} }),
       },
       clients: () => this.#load.clients,
       features: {
@@ -525,6 +545,8 @@ export class RunDriver {
   async #restart(node: Node): Promise<void> {
     const { time, signal } = this.#request;
     await withTimeout(time, startLimitMs(node), undefined, () => node.start());
+    // A node that has been removed would never become ready, and may exit at once.
+    if (this.#members?.mayLackVote(node)) return;
     // If the run has been interrupted, there is no need to wait until the node is ready.
     const since = time.now();
     this.#overdue.delete(node.name);

@@ -1,7 +1,7 @@
 import type { Features } from '../fault.ts';
 import type { Cluster, Node } from '../runtime.ts';
 import { parseDatabaseUrl } from '../support/database-url.ts';
-import { membersOf, type RunMembers } from './members.ts';
+import { membersOf, type MemberEvents, type RunMembers } from './members.ts';
 import type { Readiness } from './ready.ts';
 import { withTimeout } from './timeout.ts';
 
@@ -23,6 +23,7 @@ export function featuresOf(
   readiness: Readiness & { readonly signal: AbortSignal },
   { nodes, services }: Pick<Cluster, 'nodes' | 'services'>,
   onAdminError?: (error: unknown, during: { readonly command: string; readonly node: string }) => void,
+  memberEvents?: MemberEvents,
 ): Features & { readonly members: RunMembers | undefined } {
   const { system, settings, time } = readiness;
   const { admin, failpoints } = system;
@@ -50,7 +51,7 @@ export function featuresOf(
     databases: system.databases
       ?.flatMap((url) => parseDatabaseUrl(url) ?? [])
       .map((url) => ({ ...url, address: () => addressOf(url.service, url.port) })),
-    members: membersOf(readiness, nodes, readiness.signal),
+    members: membersOf(readiness, nodes, readiness.signal, memberEvents),
     admin: admin && (Object.fromEntries(operations) as Features['admin']),
     files: settings.options['files']?.split(',') ?? system.files,
     failpoints: failpoints && {

@@ -130,6 +130,9 @@ function swarmSentences({
       : [],
     injected.length > 0 ? `Faults injected, including the steps of scenarios: ${injected.join(', ')}.` : [],
     never.length > 0 ? `Never injected: ${never.join(', ')}.` : [],
+    progress.memberChanges
+      ? `The members’ lists confirmed ${plural(progress.memberChanges, 'change')} of membership.`
+      : [],
     progressSentences(progress).trim() || [],
     reached.length > 0 ? `Rare paths that occurred: ${reached.join(', ')}.` : [],
     missed.length > 0 ? `Rare paths that no test reached: ${missed.join(', ')}.` : [],

@@ -30,6 +30,20 @@ const databaseUrl = v.custom(
   'a URL that begins with postgresql://, mysql:// or mongodb://, and whose host is a service or a node',
 );
 
+const membership = v.pipe(
+  record({
+    list: func,
+    remove: func,
+    add: v.optional(func),
+    join: v.optional(func),
+    promote: v.optional(func),
+  }),
+  v.check(
+    ({ add, join }) => add !== undefined || join !== undefined,
+    'an object with the method add or join',
+  ),
+);
+
 export const problemsOfSystem = defaultExport('defineSystem({ … })', {
   name: v.message(
     v.pipe(v.string(), v.regex(/^[a-z0-9][a-z0-9-]*$/)),
@@ -81,7 +95,7 @@ export const problemsOfSystem = defaultExport('defineSystem({ … })', {
   options: v.optional(object),
   bugs: v.optional(object),
   roles: v.optional(object),
-  membership: v.optional(object),
+  membership: v.optional(membership),
   admin: v.optional(object),
   failpoints: v.optional(object),
   databases: v.optional(list(databaseUrl)),

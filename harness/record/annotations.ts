@@ -171,6 +171,8 @@ const anyAnnotation = v.variant('name', [
        * True if the node's data will be empty the next time it starts, so that it joins the cluster as a new member.
        */
       replacesMember: v.optional(flag),
+      /** True if another member's list has shown that a requested change of the node's membership has happened. */
+      confirmsChange: v.optional(flag),
     }),
   ),
   // Records how the simulated links, disks and processes behave throughout the run, even when no fault is active.

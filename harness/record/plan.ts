@@ -117,6 +117,8 @@ const SwarmTotals = record({
   rarePaths: v.optional(mapOf(wholeFrom(0))),
   /** The number of progress checks that had a result. */
   progressChecks: v.optional(wholeFrom(0)),
+  /** The number of changes of members that another member has confirmed. Simulated protocols on the kit have none. */
+  memberChanges: v.optional(wholeFrom(0)),
   /** The longest stall of a healthy quorum, with the seed of its test. */
   longestStall: v.optional(record({ seconds: fromZero, what: string, seed: wholeFrom(0) })),
 });

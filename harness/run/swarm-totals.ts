@@ -13,7 +13,7 @@ export const NO_TESTS: SwarmTotals = { tests: 0, undecided: 0, operations: 0, ok
 /** The contribution of one test to the totals of its swarm. */
 export interface SwarmFigures extends Pick<
   SwarmTotals,
-  'operations' | 'ok' | 'rarePaths' | 'progressChecks' | 'longestStall'
+  'operations' | 'ok' | 'rarePaths' | 'progressChecks' | 'memberChanges' | 'longestStall'
 > {
   /** See {@link standingOf}. */
   readonly standing: RunVerdict | 'known';
@@ -62,6 +62,8 @@ export const figuresOf = (
   operations: result.metrics.operations,
   ok: result.metrics.ok,
   progressChecks: result.metrics.progressChecks,
+  memberChanges: annotationsNamed(annotations, 'step').filter(({ details }) => details?.confirmsChange)
+    .length,
   longestStall: stallOf(result, plan.seed),
   faultKinds,
   faults: faultsIn(annotations),
@@ -89,12 +91,14 @@ export function withTest(totals: SwarmTotals, test: SwarmFigures): SwarmTotals {
   const violations = (totals.violations ?? 0) + Number(standing === 'violation');
   const known = (totals.known ?? 0) + Number(standing === 'known');
   const progressChecks = (totals.progressChecks ?? 0) + (test.progressChecks ?? 0);
+  const memberChanges = (totals.memberChanges ?? 0) + (test.memberChanges ?? 0);
   const longestStall =
     (test.longestStall?.seconds ?? 0) > (totals.longestStall?.seconds ?? 0)
       ? test.longestStall
       : totals.longestStall;
   return {
     ...(progressChecks > 0 && { progressChecks }),
+    ...(memberChanges > 0 && { memberChanges }),
     ...(longestStall && { longestStall }),
     ...(violations > 0 && { violations }),
     ...(known > 0 && { known }),

@@ -105,15 +105,14 @@ const statusOf = (at: Node, context: SystemContext): Promise<Status> =>
   requestOnce<Status>(at, context, 'maintenance/status', {});
 
 /**
- * Returns the size of a member's database (`bytes`), and the inode and path of its database file (`file`). A member
- * creates a new database file each time it rejoins the cluster, so `file` may list several files.
+ * Returns the size of a member's database (`bytes`), and the inode and path of its database file (`file`).
  */
 async function databaseFile(
   at: Node,
   context: SystemContext,
 ): Promise<{ readonly file: string; readonly bytes: string }> {
   if (at.exec === undefined) throw new Error(`this runtime cannot run commands on ${at.name}`);
-  const command = ['sh', '-c', 'stat -c "inode %i, %s bytes, %n" etcd*/member/snap/db'];
+  const command = ['sh', '-c', 'stat -c "inode %i, %s bytes, %n" etcd/member/snap/db'];
   const { stdout } = await at.exec(command, context.signal);
   return {
     file: stdout.replaceAll(/, \d+ bytes/g, '').trim(),

@@ -73,25 +73,23 @@ export const peerUrl = (member: Member): string => `http://${member.address('pee
 
 /**
  * Returns a member's configuration file as JSON, which etcd accepts because JSON is a subset of YAML. A node that finds
- * data in its `data-dir` ignores `initial-cluster`, so a node that rejoins needs a new directory.
+ * data in its `data-dir` ignores `initial-cluster`, so a node must be wiped before it rejoins.
  */
 export function configOf(
   self: Member,
   cluster: string,
   {
     state = 'new',
-    folder = 'etcd',
     options = {},
   }: {
     readonly state?: 'new' | 'existing';
-    readonly folder?: string;
     readonly options?: Settings['options'];
   } = {},
 ): string {
   return `${JSON.stringify(
     {
       name: self.name,
-      'data-dir': `${self.data}/${folder}`,
+      'data-dir': `${self.data}/etcd`,
       'listen-peer-urls': peerUrl(self),
       'initial-advertise-peer-urls': peerUrl(self),
       'listen-client-urls': `http://${self.address('client')}`,

@@ -8,7 +8,7 @@ import { realTime } from '../../../harness/support/time-real.ts';
 import { members } from '../testing/members.ts';
 import { membership } from './membership.ts';
 
-test('a member that is added again before it has joined keeps its ID, and gets an empty data folder', async () => {
+test('a member that is added again before it has joined keeps its ID, and is wiped each time', async () => {
   const listed: { ID: string; peerURLs: string[] }[] = [];
   const server = createServer((request, response) => {
     void json(request).then((body) => {
@@ -19,13 +19,13 @@ test('a member that is added again before it has joined keeps its ID, and gets a
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const [member] = members(1, { peer: 2380, client: 2379 });
-  const folders: string[] = [];
+  const did: string[] = [];
   const node = {
     name: 'n1',
     member,
     address: () => `127.0.0.1:${(server.address() as AddressInfo).port}`,
-    write: async (files: Readonly<Record<string, string>>) =>
-      void folders.push((JSON.parse(files['etcd.json'] ?? '') as Record<string, string>)['data-dir'] ?? ''),
+    wipe: async () => void did.push('wipe'),
+    write: async () => void did.push('write'),
   } as unknown as Node;
   const context = {
     nodes: [node],
@@ -35,11 +35,11 @@ test('a member that is added again before it has joined keeps its ID, and gets a
     signal: new AbortController().signal,
   } as unknown as MembershipContext;
   try {
-    for (let attempt = 0; attempt < 2; attempt++) await membership.add(node, node, context, 'voter');
+    for (let attempt = 0; attempt < 2; attempt++) await membership.add?.(node, node, context, 'voter');
   } finally {
     server.close();
     server.closeAllConnections();
   }
   expect(listed).toHaveLength(1);
-  expect(new Set(folders).size).toBe(2);
+  expect(did).toEqual(['wipe', 'write', 'wipe', 'write']);
 });

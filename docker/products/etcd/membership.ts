@@ -19,9 +19,6 @@ interface EtcdMember {
  */
 const CHANGE_TIMEOUT_MS = 4000;
 
-/** Counts the attempts to add a node, so that each attempt gets a new data directory. */
-let additions = 0;
-
 /** Changes the cluster's membership with the same requests that `etcdctl member` sends. */
 export const membership: Membership = {
   async list(at, context) {
@@ -48,24 +45,17 @@ export const membership: Membership = {
     const unused = earlier && !earlier.name && (earlier.isLearner ?? false) === learner;
     if (earlier && !unused)
       await requestOnce(at, context, 'cluster/member/remove', { ID: earlier.ID }, CHANGE_TIMEOUT_MS);
-    const { ID } = unused
-      ? earlier
-      : await requestOnce<{ member: EtcdMember }>(
-          at,
-          context,
-          'cluster/member/add',
-          { peerURLs: [peerUrl(self)], isLearner: learner },
-          CHANGE_TIMEOUT_MS,
-        ).then(({ member }) => member);
+    const added = { peerURLs: [peerUrl(self)], isLearner: learner };
+    if (!unused) await requestOnce(at, context, 'cluster/member/add', added, CHANGE_TIMEOUT_MS);
     const cluster = (await listMembers(at, context))
       .map((one) => `${nameOf(one, context) ?? one.ID}=${one.peerURLs[0]}`)
       .join();
-    // Every attempt to add a node needs a new data directory, because a failed attempt can leave the wrong member ID on
+    // Every attempt to add a node needs an empty data directory, because a failed attempt can leave the wrong member ID on
     // disk. A new member asks an arbitrary peer for the member list. If that peer has not applied the membership change
     // yet, the new member stores its predecessor's ID, and the cluster rejects it permanently.
-    const folder = `etcd-${ID}-${++additions}`;
+    await node.wipe?.();
     await node.write?.({
-      [CONFIG]: configOf(self, cluster, { state: 'existing', folder, options: context.settings.options }),
+      [CONFIG]: configOf(self, cluster, { state: 'existing', options: context.settings.options }),
     });
   },
   async promote(node, at, context) {

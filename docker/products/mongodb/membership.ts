@@ -55,7 +55,8 @@ export const membership: Membership = {
     let _id = version % IDS;
     while (used.has(_id)) _id = (_id + 1) % IDS;
     await change(at, context, (all) => [...all, { _id, host, ...votesOf(as === 'voter') }]);
-    await node.write?.(filesOf(memberOf(node), `db-${version}`));
+    await node.wipe?.();
+    await node.write?.(filesOf(true));
   },
   async promote(node, at, context) {
     await change(at, context, (all) =>

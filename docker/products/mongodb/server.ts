@@ -13,7 +13,7 @@ import { retriesOption } from '../library-retries.ts';
 import { randomStatementsOption } from '../random-commands.ts';
 import { pausesOption } from '../sql-variations.ts';
 import { COLLECTIONS } from './clients.ts';
-import { CONFIG, filesOf, FIRST_FOLDER } from './config.ts';
+import { CONFIG, filesOf, FOLDER } from './config.ts';
 import { commandOnce, DATABASE, withClient } from './connection.ts';
 import { imageOfInstalled, installedProgram } from './image.ts';
 import { isVersion42, versions } from './versions.ts';
@@ -117,7 +117,7 @@ export function programRecipe(
  * The script that creates the files of a member that has not joined a replica set yet. `$0` is the server's program, which
  * `--upgrade` causes to exit once it has opened its database. The name of the replica set is not stored.
  */
-const INITIALIZE_SCRIPT = `mkdir ${FIRST_FOLDER} && exec "$0" --upgrade --dbpath ${FIRST_FOLDER} --replSet any \
+const INITIALIZE_SCRIPT = `mkdir ${FOLDER} && exec "$0" --upgrade --dbpath ${FOLDER} --replSet any \
   --nounixsocket --wiredTigerEngineConfigString 'log=(file_max=256KB)'`;
 
 /** Returns the recipe for a server that stores data. */
@@ -130,6 +130,7 @@ export function mongodRecipe(
   const isSmall = settings.options['thresholds'] === 'small';
   const flags = {
     config: `${self.data}/${CONFIG}`,
+    dbpath: `${self.data}/${FOLDER}`,
     wiredTigerCacheSizeGB: '0.25',
     // Use a small oplog, because Labrys keeps the nodes' data directories after a violation. If it were even smaller, a
     // member could fall so far behind that an operator would have to replace it.
@@ -148,7 +149,7 @@ export function mongodRecipe(
   return {
     ...recipe,
     initialData: ['sh', '-c', INITIALIZE_SCRIPT, recipe.command[0] as string],
-    files: filesOf(self, FIRST_FOLDER),
+    files: filesOf(),
   };
 }
 

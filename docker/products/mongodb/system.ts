@@ -2,7 +2,7 @@ import { defineSystem, type Leader, type Node, type SystemContext, UsageError } 
 import { OF_MONGODB } from '../fail-stops.ts';
 import { tokensOption } from '../session-tokens.ts';
 import { clients } from './clients.ts';
-import { FIRST_FOLDER, SET } from './config.ts';
+import { SET } from './config.ts';
 import { commandOnce, type Hello, helloOf, expectedErrors } from './connection.ts';
 import { COLLECTION_OF, forms } from './forms.ts';
 import { membership } from './membership.ts';
@@ -146,6 +146,8 @@ export default defineSystem({
     },
   },
   membership,
+  // Version 4.2 cannot change its members safely, so a swarm must not reserve tests for wiping and adding nodes.
+  intolerantOf: (options) => (isVersion42({ options }) ? ['write'] : []),
   admin: {
     compact: amidRandomCommands({
       about: 'rewrite the collections of one server, and release their unused space',
@@ -197,7 +199,7 @@ function requireMember({ primary, secondary, ismaster }: Hello): void {
  */
 async function hasJoined(node: Node, context: SystemContext): Promise<boolean> {
   const { parsed } = await commandOnce(node, { getCmdLineOpts: 1 }, context);
-  return !(parsed as { storage: { dbPath: string } }).storage.dbPath.endsWith(`/${FIRST_FOLDER}`);
+  return 'directoryPerDB' in (parsed as { storage: object }).storage;
 }
 
 /** Returns the nodes that consider themselves the primary. */
