@@ -21,6 +21,7 @@ const removeMs = 12_000;
 const againMs = 250;
 /** How long the other nodes may take to learn about a membership change. */
 const hearMs = 2000;
+const VARIANTS = ['one', 'minority', 'leader', 'replace', 'learner'];
 
 /**
  * Removes members from the cluster and adds them again. Membership changes are a frequent cause of lost writes, because
@@ -44,7 +45,8 @@ const membership: Fault = {
   needs: ['kill'],
   swarmWeight: OCCASIONAL,
   needsFeatures: ['membership'],
-  variants: ['one', 'minority', 'leader', 'replace', 'learner'],
+  variants: VARIANTS,
+  variantsOf: ({ membership }) => VARIANTS.filter((variant) => variant !== 'learner' || membership?.promote),
   whySkipped: (_, { nodes }) => whyNoNodeToSpare({ nodes, keepsMajority: true }),
   async inject(context, variant): Promise<Injection> {
     const { members } = context.features;

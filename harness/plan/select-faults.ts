@@ -68,8 +68,20 @@ export async function selectFaults(test: ResolvedTest, target: FaultTarget): Pro
     return { ...drawSwarm(kind, [...useful, ...named], test, target), undeclared };
   }
   const { supported, unavailable } = await toleratedFaults(included.filter(isGeneral), test, target);
-  return { chosen: [...supported.map((fault) => asIncluded(fault)), ...named], oneByOne: true, unavailable };
+  const slow = supported.filter((fault) => isPaced(fault, target));
+  const tooLong = `${slow.map(({ name }) => name).join(', ')}: too long for one test on real nodes; use --nemesis swarm, or request it by name`;
+  return {
+    chosen: [
+      ...supported.filter((fault) => !slow.includes(fault)).map((fault) => asIncluded(fault)),
+      ...named,
+    ],
+    oneByOne: true,
+    unavailable: slow.length > 0 ? [...unavailable, tooLong] : unavailable,
+  };
 }
+
+const isPaced = ({ pacedByElections }: Fault, { traits }: FaultTarget): boolean =>
+  pacedByElections === true && !traits.hasVirtualTime;
 
 const isGeneral = ({ forApplications }: Fault): boolean => !forApplications;
 
@@ -105,8 +117,12 @@ async function forSwarm(
   // Scenarios block links in order to change which nodes form the majority. That is pointless if the system cannot work
   // without every one of its nodes.
   const shiftsMajority = (fault: Fault): boolean => isScenario(fault) && fault.needs.includes('cut');
+  const hasNoMajority = test.system.needsEveryNode === true || target.nodes < 3;
   const faults = (kind === application ? included : included.filter(isGeneral)).filter(
-    (fault) => variantsOf(fault).length > 0 && !(test.system.needsEveryNode && shiftsMajority(fault)),
+    (fault) =>
+      variantsOf(fault).length > 0 &&
+      !(test.system.needsEveryNode && shiftsMajority(fault)) &&
+      !(hasNoMajority && isPaced(fault, target)),
   );
   const { supported, undeclared } = await toleratedFaults(faults, test, target);
   const useful = supported.flatMap((fault) => variantsOf(fault).map((variant) => asIncluded(fault, variant)));
@@ -156,8 +172,13 @@ function drawSwarm(
   // system has time to run them all.
   const isChosen = (fault: Fault): boolean =>
     drawn.includes(fault) || (system.needsEveryNode === true && isScenario(fault) && faults.includes(fault));
+  // The tests of members take the variants in turn, so that even a short swarm has all of them.
+  const withTurn = (one: ChosenFault): ChosenFault =>
+    role.faults === 'members' && role.turn && one.fault.forMembers && one.variant === undefined
+      ? { ...one, variant: one.fault.variants[role.turn.number % one.fault.variants.length] }
+      : one;
   return {
-    chosen: candidates.filter(({ fault }) => isChosen(fault)),
+    chosen: candidates.filter(({ fault }) => isChosen(fault)).map(withTurn),
     kinds: faults.filter((fault) => !isScenario(fault)).map(({ name }) => name),
   };
 }

@@ -32,8 +32,8 @@ test('unavailable faults are listed with the reason', async () => {
   const missing = faults.filter(({ name }) => !names.includes(name));
   const listed = unavailable.flatMap((line) => line.slice(0, line.indexOf(':')).split(', '));
   expect(listed.toSorted()).toEqual(missing.map(({ name }) => name).toSorted());
-  expect(unavailable).toContain('failpoint: local cannot write files into nodes');
-  expect(unavailable.find((line) => line.startsWith('corrupt, '))).toMatch(/: no compiler$/);
+  expect(unavailable).toContain('changing-members, failpoint: local cannot write files into nodes');
+  expect(unavailable.find((line) => line.includes('corrupt, '))).toMatch(/: no compiler$/);
   expect(unavailable.find((line) => line.includes('bit-flips'))).toMatch(/request it by name$/);
 });
 

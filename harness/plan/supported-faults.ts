@@ -38,6 +38,9 @@ export async function supportedFaults(
     if (fault.needs.includes('upgrade')) return 'needs a new version from --upgrade; request it by name';
     if (fault.forSimulation && runtime.name !== 'sim')
       return 'intended for the simulation; request it by name';
+    const isPaced = fault.pacedByElections && runtime.name !== 'sim';
+    if (isPaced && !fault.needsFeatures?.length && (system.leaders === undefined || system.fixedLeader))
+      return `timed by elections, which ${system.name} does not have; request it by name`;
     if ([fault.name, ...fault.needs].some((one) => intolerantOf.includes(one)))
       return `${system.name} or its workload is not designed to tolerate it; request it by name`;
     if (fault.forQuorums && progress === 'none')

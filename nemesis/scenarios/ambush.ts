@@ -40,7 +40,7 @@ export default scenario({
   name: 'ambush',
   about: 'delays messages until a node does something unusual, then isolates it or the leader at once',
   needs: ['cut', 'shape', 'kill'],
-  forSimulation: true,
+  pacedByElections: true,
   continuous: true,
   durationMs: DURATION_MS,
   minHealthyNodes: 3,

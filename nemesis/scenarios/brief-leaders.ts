@@ -42,7 +42,7 @@ export default scenario({
   about: 'isolates each new leader before it can commit a write, then sends it writes',
   needs: ['cut'],
   needsFeatures: ['leaders'],
-  forSimulation: true,
+  pacedByElections: true,
   continuous: true,
   durationMs: DURATION_MS,
   minHealthyNodes: 3,

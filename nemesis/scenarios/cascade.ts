@@ -30,7 +30,7 @@ export default scenario({
   name: 'cascade',
   about: 'kills a node under heavy load, then kills the nodes that take over its work',
   needs: ['kill'],
-  forSimulation: true,
+  pacedByElections: true,
   continuous: true,
   durationMs: DURATION_MS,
   minHealthyNodes: 3,
@@ -43,6 +43,8 @@ export default scenario({
 async function cascade(cluster: ScenarioCluster): Promise<void> {
   const { random, nodes, clients, keepsMajority } = cluster;
   const happens = (share: number): boolean => random.fraction() < share;
+  // The clients are paused for most of a round, so these waits are stretched only as far as two elections require.
+  const recoveryMs = Math.max(RECOVERY_MS / cluster.pace, cluster.pace > 1 ? cluster.successorMs / 2 : 0);
   await cluster.sleep(100);
   const slowDown = clients.fullSpeed();
   await cluster.sleep(logUniform(2, 40, random));
@@ -81,9 +83,9 @@ async function cascade(cluster: ScenarioCluster): Promise<void> {
     // Sometimes wait a little before the next crash. Nodes react to a crash twice, first when their connections break
     // and later when timeouts expire, and waiting skips the first reaction.
     if (left > 1 && happens(0.4)) await cluster.sleep(200);
-    if (left > 1) next = await cluster.next('unusual', RECOVERY_MS, 'write');
+    if (left > 1) next = await cluster.next('unusual', recoveryMs, 'write');
   }
-  await cluster.sleep(logUniform(RECOVERY_MS / 5, RECOVERY_MS, random));
+  await cluster.sleep(logUniform(recoveryMs / 5, recoveryMs, random));
   while (down.length > 0) {
     start(down.shift() as Node);
     await cluster.sleep(logUniform(30, 500, random));

@@ -103,7 +103,7 @@ export default scenario({
   name: 'chaos',
   about: 'kills nodes several times per second; the simulation adds disk, pause, network and clock faults',
   needs: ['kill'],
-  forSimulation: true,
+  pacedByElections: true,
   continuous: true,
   durationMs: DURATION_MS,
   minHealthyNodes: 1,

@@ -21,7 +21,7 @@ export default scenario({
   // Holding back the messages on a link has the effect of a partition, so the scenario also requires that the system
   // tolerates cut links.
   needs: ['cut', 'shape', 'kill'],
-  forSimulation: true,
+  pacedByElections: true,
   continuous: true,
   durationMs: SHIFTS_MS,
   minHealthyNodes: 3,

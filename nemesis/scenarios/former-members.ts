@@ -3,10 +3,12 @@ import { logUniform } from '../../harness/random.ts';
 import type { Node } from '../../harness/runtime.ts';
 import { scenario, type ScenarioCluster, type Undo } from '../shared/scenario.ts';
 import { linksBetween, linksFrom, linksTo, orGiveUp } from '../shared/scenario-cluster.ts';
+import { REFUSALS_MS } from '../shared/timeouts.ts';
 import { inLargeClusters } from '../shared/swarm-weights.ts';
 
 const DURATION_MS = 5500;
 const ROUND_MS = 1500;
+const RETRY_MS = 100;
 /**
  * The fraction of rounds that test a discarded membership change. In such a round, the leader begins a change but
  * cannot commit it, and the next leader discards it.
@@ -28,14 +30,16 @@ export default scenario({
   needs: ['cut', 'kill'],
   swarmWeight: inLargeClusters,
   needsFeatures: ['membership', 'leaders'],
-  forSimulation: true,
+  pacedByElections: true,
   continuous: true,
   durationMs: DURATION_MS,
   minHealthyNodes: 3,
   async run(cluster) {
     const end = cluster.time.now() + (DURATION_MS - ROUND_MS) * 1e6;
     while (cluster.time.now() < end) {
-      const discards = cluster.nodes.length > 3 && cluster.random.fraction() < DISCARDED;
+      // That round holds back messages, which real nodes can do only if the scenario needs the capability `shape`.
+      const discards =
+        cluster.isSimulated && cluster.nodes.length > 3 && cluster.random.fraction() < DISCARDED;
       const { removed, heal } = await (
         cluster.keepsMajority ? excludeOne : discards ? discardChange : shrink
       )(cluster);
@@ -51,6 +55,15 @@ export default scenario({
   },
 });
 
+/** Asks for a removal. On real nodes, the request is repeated for a while if it is refused. */
+function remove(cluster: ScenarioCluster, node: Node, at: Node): Promise<unknown> {
+  const insist = async (): Promise<void> => {
+    const end = cluster.time.now() + REFUSALS_MS * 1e6;
+    while (!(await cluster.removeMember(node, at)) && cluster.time.now() < end) await cluster.sleep(RETRY_MS);
+  };
+  return cluster.isSimulated ? cluster.removeMember(node, at) : insist();
+}
+
 interface Division {
   readonly removed: readonly Node[];
   readonly heal: Undo;
@@ -62,7 +75,7 @@ interface Division {
  */
 async function excludeOne(cluster: ScenarioCluster): Promise<Division> {
   const node = cluster.random.pick(cluster.nodes);
-  await cluster.removeMember(node, await cluster.leader());
+  await remove(cluster, node, await cluster.leader());
   return {
     removed: [node],
     heal: await cluster.cut(
@@ -87,7 +100,7 @@ async function shrink(cluster: ScenarioCluster): Promise<Division> {
   );
   if (lags) await cluster.kill(witness);
   for (const node of removed) {
-    await cluster.removeMember(node, leader);
+    await remove(cluster, node, leader);
     if (how === 'learners') await cluster.returnMember(node, 'learner');
   }
   if (lags) {
@@ -117,7 +130,7 @@ async function shrink(cluster: ScenarioCluster): Promise<Division> {
  * own copy of that change toward a majority.
  */
 async function resign(cluster: ScenarioCluster, leader: Node, removed: readonly Node[]): Promise<Division> {
-  for (const node of removed) await cluster.removeMember(node, leader);
+  for (const node of removed) await remove(cluster, node, leader);
   const heal = await cluster.cut(linksBetween([leader], cluster.nodes));
   cluster.burst();
   await cluster.sleep(5);

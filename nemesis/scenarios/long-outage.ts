@@ -37,7 +37,7 @@ export default scenario({
   about: 'kills a node or partitions the cluster for about ten seconds, while many operations are performed',
   needs: ['kill'],
   swarmWeight: inLargeClusters,
-  forSimulation: true,
+  pacedByElections: true,
   continuous: true,
   durationMs: DURATION_MS,
   minHealthyNodes: 3,
@@ -45,7 +45,7 @@ export default scenario({
     const { random, nodes, time, clients, tolerated, keepsMajority } = cluster;
     const end = time.now() + DURATION_MS * 1e6;
     const happens = (share: number): boolean => random.fraction() < share;
-    await cluster.sleep(logUniform(...BEGIN_MS, random));
+    await cluster.sleep(logUniform(...BEGIN_MS, random) / cluster.pace);
     cluster.burst();
     const node = (await cluster.next('any', 10, 'write')) ?? random.pick(nodes);
     const others = random.shuffle(nodes).filter((other) => other !== node);
@@ -54,7 +54,7 @@ export default scenario({
     if (isKilled) await cluster.killWhileSending(node, others, LAST_MESSAGES_MS);
     else await cluster.cut(linksBetween([node, ...others.slice(0, most - 1)], others.slice(most - 1)));
     if (!keepsMajority && happens(SHARES.restart)) {
-      await cluster.sleep(logUniform(100, 2000, random));
+      await cluster.sleep(logUniform(100, 2000, random) / cluster.pace);
       await cluster.kill(...(isKilled ? others : nodes));
       await cluster.restart(...(isKilled ? others : nodes));
     }
@@ -67,6 +67,6 @@ export default scenario({
       slowDown();
     }
     clients.limitRate(QUIET_RATE);
-    await cluster.sleep((end - time.now()) / 1e6);
+    await cluster.sleep((end - time.now()) / 1e6 / cluster.pace);
   },
 });

@@ -14,14 +14,15 @@ export default scenario({
   needs: ['cut', 'shape', 'kill'],
   swarmWeight: inLargeClusters,
   needsFeatures: ['membership'],
-  forSimulation: true,
+  pacedByElections: true,
   continuous: true,
   durationMs: SHIFTS_MS,
   minHealthyNodes: 3,
   async run(cluster) {
     const { random, nodes } = cluster;
-    // Exempt one random node from removal, so that the cluster always has a member.
-    const removable = random.shuffle(nodes).slice(1);
+    // Exempt a random node from removal, so that the cluster always has a member. Real nodes keep two, because a product
+    // may lose its majority for good if a fault interrupts the change from two members to one.
+    const removable = random.shuffle(nodes).slice(cluster.isSimulated ? 1 : 2);
     const removed = new Set<Node>();
     const remove = (at: Node | undefined): void => {
       const [leaving] = random.shuffle(removable.filter((node) => !removed.has(node)));

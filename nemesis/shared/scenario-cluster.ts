@@ -22,6 +22,17 @@ export interface ScenarioCluster
     Pick<ScenarioContext, 'hasElections' | 'successorMs' | 'tolerated'> {
   /** Whether a majority must stay up and connected. */
   readonly keepsMajority: boolean;
+  /** Whether the nodes are simulated. */
+  readonly isSimulated: boolean;
+  /**
+   * The factor by which {@link sleep}, {@link next}, {@link leader} and {@link writes} stretch the times that they are
+   * given. It is 1 unless the scenario is {@link Fault.pacedByElections | paced by elections}.
+   */
+  readonly pace: number;
+  /** The system's operator commands. See {@link System.admin}. */
+  readonly commands: readonly { readonly name: string; readonly atLeader: boolean }[];
+  /** Runs one of the {@link commands} at a node, for at most `withinMs`. Resolves with whether it succeeded. */
+  command(name: string, at: Node, withinMs: number): Promise<boolean>;
   /** Whether {@link removeMember} is available. */
   readonly hasMembership: boolean;
   /** The failures under which the system promises progress. See {@link System.progress}. */
@@ -124,16 +135,18 @@ export interface ScenarioCluster
   /** Delays everything on the links by `ms` milliseconds. */
   delay(links: readonly Link[], ms: number): Promise<Undo>;
   /**
-   * Asks the node `at` to remove `node` from the cluster. The request may be refused, but the promise never rejects.
-   * Removed nodes rejoin when the scenario ends. Requires the system feature `membership`.
+   * Asks the node `at` to remove `node` from the cluster. Resolves with whether the request was accepted, and never
+   * rejects. Removed nodes rejoin when the scenario ends. Requires the system feature `membership`.
    */
-  removeMember(node: Node, at: Node): Promise<void>;
+  removeMember(node: Node, at: Node): Promise<boolean>;
+  /** Resolves with true if the list of the member `at` shows that `node` has been removed. Never rejects. */
+  isRemoved(node: Node, at: Node): Promise<boolean>;
   /**
    * Adds a node back to the cluster after {@link removeMember}, or promotes a learner to a voter. The node may be
-   * killed and restarted in the process. The promise never rejects, and a failed attempt is retried when the scenario
-   * ends.
+   * killed and restarted in the process. Resolves with whether it has joined, and a failed attempt is retried when the
+   * scenario ends. `onAccepted` is called as soon as the system has accepted the request.
    */
-  returnMember(node: Node, as: MemberRole): Promise<void>;
+  returnMember(node: Node, as: MemberRole, onAccepted?: () => void): Promise<boolean>;
   /** Makes a clock on the given nodes jump or run at a different speed. */
   skewClock(clock: ClockName, skew: Skew, ...nodes: readonly Node[]): Promise<Undo>;
   /**

@@ -9,6 +9,7 @@ import ambush from '../scenarios/ambush.ts';
 import briefLeaders from '../scenarios/brief-leaders.ts';
 import cascade from '../scenarios/cascade.ts';
 import catchUp from '../scenarios/catch-up.ts';
+import changingMembers from '../scenarios/changing-members.ts';
 import compactionDrill from '../scenarios/compaction-drill.ts';
 import recoveryDrill from '../scenarios/recovery-drill.ts';
 import formerMembers from '../scenarios/former-members.ts';
@@ -337,4 +338,45 @@ test('a node that is still shutting down when its scenario ends is restarted aft
   });
   expect(remaining).toEqual([]);
   expect(await (await stopped)?.state()).toBe('running');
+});
+
+test.each([
+  [undefined, 1],
+  [150, 1],
+  [900, 3],
+  [60_000, 5000 / 1200],
+])(
+  'on real nodes whose failover takes %s ms, a paced scenario waits %d times as long',
+  async (failoverMs, pace) => {
+    const context = faultContexts(memoryTestbed(3)).context(1);
+    let sleptMs = 0;
+    const paced = scenario({
+      name: 'paced',
+      about: 'sleeps',
+      needs: [],
+      pacedByElections: true,
+      durationMs: 1000,
+      async run({ time, sleep }) {
+        const since = time.now();
+        await sleep(120);
+        sleptMs = (time.now() - since) / 1e6;
+      },
+    });
+    await paced.inject(
+      { ...context, scenario: { ...context.scenario, realNodes: { failoverMs } } },
+      'default',
+    );
+    expect(sleptMs).toBeCloseTo(120 * pace);
+  },
+);
+
+test('changing-members is skipped if no removal has any effect', async () => {
+  const evidenceWith = async (ignoresRemovals: boolean) =>
+    (await changingMembers.inject(faultContexts(memoryTestbed(3, { ignoresRemovals })).context(1), 'leader'))
+      .evidence;
+  expect(await evidenceWith(false)).toMatchObject({ outcome: 'confirmed' });
+  expect(await evidenceWith(true)).toEqual({
+    outcome: 'skipped',
+    reason: 'changing-members: no member could be removed',
+  });
 });

@@ -1,6 +1,7 @@
 import type { Evidence, Fault, Injection } from '../../harness/fault.ts';
-import { evidenceOfState, indeterminate, messageOf } from './evidence.ts';
+import { evidenceOfState, indeterminate, messageOf, namesIn } from './evidence.ts';
 import { nothing } from './heal.ts';
+import { pacedByElections } from './pace.ts';
 import { ScenarioAborted, type ScenarioCluster } from './scenario-cluster.ts';
 import { openScenarioCluster } from './steps/open.ts';
 import { already } from './targets.ts';
@@ -41,7 +42,9 @@ export interface Scenario {
   readonly needs: Fault['needs'];
   readonly needsFeatures?: NonNullable<Fault['needsFeatures']>;
   readonly forSimulation?: true;
+  readonly pacedByElections?: true;
   readonly forQuorums?: true;
+  readonly forMembers?: true;
   readonly continuous?: true;
   /**
    * How often a swarm chooses this scenario, relative to the others. The default is 1. See {@link Fault.swarmWeight}.
@@ -84,8 +87,9 @@ export function scenario({
         return nothing(`it needs ${minHealthyNodes} healthy nodes, and there are ${healthy.length}`);
       const { cluster, undoAll, evidence, affected } = await openScenarioCluster(context, needs);
       let failure: Evidence | undefined;
+      const isPaced = rest.pacedByElections && !cluster.isSimulated;
       try {
-        await run(cluster, variant);
+        await run(isPaced ? await pacedByElections(cluster, needs, context.scenario) : cluster, variant);
       } catch (error) {
         const reason = `${name}: ${messageOf(error)}`;
         if (!(error instanceof ScenarioAborted)) failure = indeterminate(reason);
@@ -95,6 +99,8 @@ export function scenario({
         else if (!rest.continuous || (evidence().outcome !== 'confirmed' && !context.signal.aborted))
           failure = { outcome: 'skipped', reason };
       }
+      // These scenarios may end with several nodes down, and a real node may not become ready without the others.
+      if (isPaced && (await namesIn(context.nodes, 'dead')).size > 1) await cluster.heal(context.nodes);
       // A scenario that has waited in vain, as for an election, is especially likely to have left the system stuck.
       if (failure?.outcome !== 'indeterminate' && (cluster.progress !== 'none' || rest.forQuorums))
         await cluster

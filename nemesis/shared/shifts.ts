@@ -66,7 +66,7 @@ export interface Turn {
   /** The nodes that are neither down nor being started. */
   readonly running: readonly Node[];
   /** Prevents the node from being killed or paused until `work` has finished. */
-  reserve(node: Node, work: Promise<void>): void;
+  reserve(node: Node, work: Promise<unknown>): void;
 }
 
 export const SHIFTS_MS = 5500;

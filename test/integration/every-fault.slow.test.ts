@@ -11,7 +11,7 @@ test('with --nemesis all, each supported fault is injected by itself and confirm
     'test raft --runtime sim --nemesis all --quorum always --time 6m --rate 50 --seed 3 --json --results';
   const { code, stdout, stderr } = await labrys(...command.split(' '), results.path);
   expect([code, JSON.parse(stdout)]).toMatchObject([0, { verdict: 'pass' }]);
-  expect(stderr).toContain('unavailable: failpoint: sim cannot write files into nodes');
+  expect(stderr).toContain('unavailable: changing-members, failpoint: sim cannot write files into nodes');
   const [run = ''] = readdirSync(results.path).filter((name) => name.includes('raft-register'));
   const read = (file: string): string => readFileSync(join(results.path, run, file), 'utf8');
   // Select the first occurrence of each exclusive fault. A fault is exclusive if it must run while no other fault is

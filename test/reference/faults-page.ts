@@ -37,6 +37,12 @@ fault ends, when you press Ctrl-C, and even after the harness has been killed.
 In the tables below, the *needs* column lists the [capabilities](#mechanisms) that the runtime must have, followed by any features that the system must define.
 
 ${FAULT_KINDS.map((kind) => kindSection(kind, faults)).join('\n')}
+### Scenarios on real nodes
+
+The waits of ${namesOf(faults.filter((one) => one.pacedByElections))} suit elections of about 300 ms. On real nodes, the first of them in a run measures an election, and all of them stretch their waits in proportion. A swarm uses them if the cluster has at least three nodes and elects a leader, or has the features that they need. \`--nemesis all\` omits them there.
+
+The scenarios ${namesOf(faults.filter((one) => one.forSimulation))} interrupt single disk operations, which only the simulation can see and stall. On real nodes, they run only if they are requested by name.
+
 ## Mechanisms
 
 A fault works on every runtime that has the capabilities it needs. This section shows how each runtime provides each capability.
@@ -110,10 +116,13 @@ const PURPOSES: Readonly<Partial<Record<Capability, string>>> = {
   shape: 'degrade a network link, for example by delaying or dropping packets',
   stop: 'shut a node down gracefully',
   upgrade: 'restart a node with a different version of its software',
-  write: 'write files for a node to read',
+  write: 'write files for a node to read, and wipe its data directory',
 };
 
 const code = (text: string): string => `\`${text}\``;
+
+const namesOf = (faults: readonly Fault[]): string =>
+  new Intl.ListFormat('en-GB').format(faults.map(({ name }) => code(name)));
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]): string =>

@@ -146,13 +146,17 @@ test('a swarm on real nodes spends its time on different tests, and a shorter on
     fc.property(fc.nat(2 ** 32 - 2), fc.integer({ min: 2, max: 40 }), (seed, count) => {
       const options = { nemesis: 'swarm', seed, time: count * 30_000 };
       const tests = divideRealSwarm(options);
-      expect(tests.map(({ time }) => time)).toEqual(Array.from({ length: count }, () => 30_000));
+      expect(tests.reduce((sum, { time = 0 }) => sum + time, 0)).toBe(options.time);
+      for (const { time, role } of tests.slice(0, -1).map(withRole))
+        expect(time).toBe(role.isLong ? 120_000 : 30_000);
+      expect(tests.some((one) => withRole(one).role.isLong)).toBe(count > 13);
       expect(tests[0]).toMatchObject({ ...options, time: 30_000, outages: false });
       expect(tests[1]?.outages).toBe(true);
       const seeds = [...tests, ...divideRealSwarm({ ...options, seed: seed + 1 })].map((one) => one.seed);
-      expect(new Set(seeds).size).toBe(2 * count);
-      const longer = divideRealSwarm({ ...options, time: 2 * options.time }).slice(0, count);
-      expect(longer.map(withRole)).toEqual(tests.map(withRole));
+      expect(new Set(seeds).size).toBe(2 * tests.length);
+      // The last test may have been cut short.
+      const longer = divideRealSwarm({ ...options, time: 2 * options.time }).slice(0, tests.length - 1);
+      expect(longer.map(withRole)).toEqual(tests.slice(0, -1).map(withRole));
       for (const one of tests) expect(divideRealSwarm(one)).toEqual([one]);
     }),
   );

@@ -8,7 +8,7 @@ import { isSwarm } from '../parse.ts';
 import { seedOf, TIME_MS, type TestOptions } from '../test-options.ts';
 import { kit } from './kinds.ts';
 import { stepsOf, type SwarmPosition } from './role.ts';
-import { REAL_CYCLE } from './swarm-kind.ts';
+import { LONG_TESTS, REAL_CYCLE } from './swarm-kind.ts';
 
 /** The approximate duration of an ordinary test in a simulated swarm. */
 export const SIMULATED_TEST_MS = 15_000;
@@ -52,7 +52,7 @@ export const realSeedAt = ({ seed, number }: SwarmPosition): number => (seed + n
 const WITH_OUTAGES = [1, 5];
 
 /**
- * Divides a swarm on real nodes into tests of about 30 s, each with its own seed, so that one unlucky choice of
+ * Divides a swarm on real nodes into tests of about 30 s and some {@link LONG_TESTS | long ones}, each with its own seed, so that one unlucky choice of
  * workload, settings or faults does not determine the result. If the test is not a swarm, the result contains only that
  * test.
  *
@@ -65,12 +65,18 @@ export function divideRealSwarm(options: TestOptions): readonly TestOptions[] {
   const slots = Math.round(ms / TIME_MS.test);
   if (!isSwarm(nemesis) || given !== undefined || slots < 2) return [options];
   const seed = seedOf(options);
-  return Array.from({ length: slots }, (_, number): TestOptions => {
-    const position = { seed, number, slots };
+  /** The number of slots that each test takes. The last one gets only those that are left. */
+  const lengths: number[] = [];
+  for (let left = slots; left > 0; left -= lengths.at(-1) as number) {
+    const isLong = lengths.length >= REAL_CYCLE && LONG_TESTS.at.includes(lengths.length % REAL_CYCLE);
+    lengths.push(Math.min(left, isLong ? LONG_TESTS.slots : 1));
+  }
+  return lengths.map((length, number): TestOptions => {
+    const position = { seed, number, slots: lengths.length };
     return {
       ...options,
       position,
-      time: Math.round(ms / slots),
+      time: Math.round((length * ms) / slots),
       seed: realSeedAt(position),
       outages: options.outages ?? WITH_OUTAGES.includes(number % REAL_CYCLE),
     };

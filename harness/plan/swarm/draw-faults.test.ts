@@ -72,11 +72,11 @@ test('most tests of the kit have a continuous scenario, and on real nodes many s
   const continuous = faults.filter((fault) => fault.continuous);
   expect(continuous.reduce((sum, { name }) => sum + share(name), 0)).toBeGreaterThan(0.8);
   const real = faults.filter(({ forSimulation }) => !forSimulation);
-  expect(shares(real, realCluster)('shifting-leaders')).toBeGreaterThan(0.15);
-  expect(shares(real, realCluster)('frozen-faults')).toBeGreaterThan(0.15);
+  expect(shares(real, realCluster)('shifting-leaders')).toBeGreaterThan(0.13);
+  expect(shares(real, realCluster)('frozen-faults')).toBeGreaterThan(0.13);
   // Only a system that lists its rare paths also gets `catch-up`.
   const usual = real.filter(({ name, forQuorums }) => name !== 'catch-up' && !forQuorums);
-  expect(shares(usual, realCluster)('shifting-leaders')).toBeGreaterThan(0.3);
+  expect(shares(usual, realCluster)('shifting-leaders')).toBeGreaterThan(0.2);
 });
 
 test('members change more often in larger clusters, and crashes alone are rarer with elections', () => {

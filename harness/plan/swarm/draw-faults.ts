@@ -7,6 +7,8 @@ import type { TestToDraw } from './swarm-kind.ts';
 
 /** The weights of faults that do not specify their own. See {@link Fault.swarmWeight}. */
 const DEFAULT_WEIGHT = { scenario: 1, plain: 0.7 } as const;
+/** The weight on real nodes of a scenario that is {@link Fault.pacedByElections}, which has time for few rounds there. */
+const PACED_WEIGHT = 0.25;
 
 /**
  * Chooses the faults of one test, which are either a scenario or some of the simple faults. Many different selections
@@ -14,6 +16,14 @@ const DEFAULT_WEIGHT = { scenario: 1, plain: 0.7 } as const;
  * al., 2012).
  */
 export function drawByRole(supported: readonly Fault[], test: TestToDraw): readonly Fault[] {
+  const { faults } = test.role;
+  // These tests run maintenance commands too. If the test supports no such scenario, it has a mix of faults instead.
+  const own = supported.filter((fault) =>
+    faults === 'members'
+      ? fault.forMembers
+      : faults === 'scenarios' && isScenario(fault) && !fault.forMembers,
+  );
+  if (own.length > 0) return own;
   // Among many other faults, a test has time for only one or two maintenance commands.
   const drawn =
     test.role.faults === 'mix' && isQuiet(supported, test) ? [] : drawScenarioOrPlain(supported, test);
@@ -134,6 +144,7 @@ export function drawCommon(supported: readonly Fault[], test: TestToDraw): reado
 }
 
 function weightIn({ nodes, isSimulated }: TestToDraw, fault: Fault): number {
+  if (fault.pacedByElections && !isSimulated) return PACED_WEIGHT;
   const { swarmWeight = DEFAULT_WEIGHT[isScenario(fault) ? 'scenario' : 'plain'] } = fault;
   return typeof swarmWeight === 'number' ? swarmWeight : swarmWeight({ nodes, isSimulated });
 }

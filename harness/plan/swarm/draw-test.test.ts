@@ -2,6 +2,7 @@ import type { ModelName } from 'knossos-js';
 import { expect, test } from 'vitest';
 import { prepare } from '../prepare.ts';
 import { divideRealSwarm } from './divide.ts';
+import { changingCluster } from './kinds.ts';
 import { drawTest, type DrawnTest } from './draw-test.ts';
 import { loadSystem, loadWorkload } from '../plugins.ts';
 import type { System } from '../../system.ts';
@@ -196,5 +197,33 @@ test('no test of a swarm gets nearly all of many forms, or hardly any', async ()
     const { forms = [] } = (await drawTest(postgresql, one, one.seed ?? 0)).options;
     expect(forms.length).toBeGreaterThan(4);
     expect(forms.length).toBeLessThan(24);
+  }
+});
+
+test('the stock swarm of a system with membership runs every variant of the scenario for members', async () => {
+  const tests = divideRealSwarm({ nemesis: 'swarm', time: 390_000, seed: 1 }).filter(
+    (_, number) => changingCluster.opening[number] === 'light members',
+  );
+  const faultsOf = async (system: string): Promise<readonly unknown[]> =>
+    await Promise.all(
+      tests.map(async (one) => (await prepare(system, one, { checkMachine: false })).options.nemesis),
+    );
+  expect(await faultsOf('raft')).toEqual(
+    ['leader', 'shrink', 'commands', 'snapshot'].map((one) => `changing-members:${one}`),
+  );
+  expect((await faultsOf('zab')).join()).not.toContain('members');
+});
+
+test('after its first tests, a swarm gives each workload the same share, and its long tests have the full rate', async () => {
+  const raft = await loadSystem('raft');
+  const tests = divideRealSwarm({ nemesis: 'swarm', time: 1_800_000, seed: 1 }).slice(13);
+  const drawn = await Promise.all(tests.map((one) => drawTest(raft, one, one.seed ?? 0)));
+  const long = drawn.filter(({ role }) => role.isLong);
+  expect(long.map(({ options }) => options.rate)).toEqual(Array.from({ length: 7 }, () => undefined));
+  for (const some of [long, drawn.filter((one) => !long.includes(one))]) {
+    const counts = raft.clients.map(
+      ({ workload }) => some.filter((one) => one.options.workload === workload).length,
+    );
+    expect(Math.max(...counts) - Math.min(...counts)).toBeLessThanOrEqual(1);
   }
 });

@@ -13,7 +13,7 @@ import { realSeedAt } from './divide.ts';
 import { hasTransactions, prefersQuiet } from './draw-faults.ts';
 import { kindOf } from './kinds.ts';
 import { roleOf, type SwarmRole } from './role.ts';
-import { shapeOf } from './swarm-kind.ts';
+import { REAL_CYCLE, shapeOf } from './swarm-kind.ts';
 import type { Pairs, TestOptions } from '../test-options.ts';
 import { traitsOf } from '../../traits.ts';
 
@@ -79,8 +79,16 @@ async function dealTest(
   // are tolerated. A swarm on real nodes has too few tests to spend a whole tour on one workload.
   const { faults } = inCluster;
   const shared = typeof faults === 'object' && isSimulated ? seeded(faults.seed).fork('test') : random;
+  // After its first cycle, a swarm on real nodes gives every workload the same share of both long and short tests.
+  const isFair = !isSimulated && position !== undefined && position.number >= REAL_CYCLE;
   const draw = (workloads: readonly string[]) =>
-    drawWorkload(workloads, !isSimulated, shared.fork('workload'), dealer);
+    isFair && workloads.length > 0
+      ? dealer.pickAny(
+          inCluster.isLong ? 'long workload' : 'later workload',
+          workloads,
+          shared.fork('workload'),
+        )
+      : drawWorkload(workloads, !isSimulated, shared.fork('workload'), dealer);
   // If consistency models are given, choose the workload before the system's options. The models restrict the choice of
   // workload, and the workload may in turn restrict the options.
   const required = given.workload ?? (models && draw(await refutingWorkloads(system, given, models)));
@@ -100,7 +108,7 @@ async function dealTest(
   const nodes = given.nodes ?? (hasFixedSize ? undefined : Math.max(minNodes, drawNodes()));
   const size = nodes ?? system.size ?? defaultNodes;
   const definition = definitionOf(system, workload);
-  const kind = kindOf(traits, size, definition?.hasProperties);
+  const kind = kindOf(traits, size, definition?.hasProperties, system.membership !== undefined);
   const role = { ...roleOf(kind, seed, position), favorsMaintenance };
   const isTransactional = hasTransactions(definition);
   // Bugs in the isolation of transactions are races between operations, which a light load would rarely produce.
@@ -226,7 +234,7 @@ async function refutingWorkloads(
 /**
  * Chooses a workload at random, favoring those at the start of the list, where a system puts the workloads that find
  * the most bugs. The first three are used in most of the simulated tests, and the first is used in at least a third of
- * the tests on real nodes.
+ * the first tests on real nodes.
  */
 function drawWorkload(
   workloads: readonly string[],

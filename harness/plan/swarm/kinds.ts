@@ -1,12 +1,12 @@
-/** The five kinds of swarm, and the function that selects one of them for a test. */
+/** The six kinds of swarm, and the function that selects one of them for a test. */
 import { APPLICATION_VARIANTS } from '../../fault.ts';
 import { CLIENTS } from '../../runtime.ts';
 import type { RuntimeTraits } from '../../traits.ts';
 import { whySkipped } from '../skipped-faults.ts';
 import { drawByRole, drawCommon, drawForOneServer } from './draw-faults.ts';
-import { TOUR_PARTS, type SwarmStep } from './role.ts';
+import { TOUR_PARTS, type Order, type SwarmStep } from './role.ts';
 import { applicationTimeMs } from './schedule-application.ts';
-import { REAL_CYCLE, type Shape, type SwarmKind } from './swarm-kind.ts';
+import { LONG_TESTS, REAL_CYCLE, type Shape, type SwarmKind } from './swarm-kind.ts';
 
 const times = (count: number, step: SwarmStep): readonly SwarmStep[] =>
   Array.from({ length: count }, () => step);
@@ -83,6 +83,15 @@ export const programs: SwarmKind = {
 
 const REAL: Shape = { nodes: [3, 3, 5], clients: anyClients };
 
+/** Returns the order of a swarm on real nodes, whose later cycles have the `long` tests in place of some of the `usual` ones. */
+const withLongTests = (
+  usual: readonly SwarmStep[],
+  long: readonly SwarmStep[],
+): Pick<Order, 'opening' | 'cycle'> => ({
+  opening: usual,
+  cycle: usual.map((step, number) => long[LONG_TESTS.at.indexOf(number)] ?? step),
+});
+
 /**
  * A real cluster has time for only a few tests, which therefore include a whole tour and several mixes. Operations
  * are expensive and faults are cheap, so most tests are light. The first is not, because some races between
@@ -91,22 +100,24 @@ const REAL: Shape = { nodes: [3, 3, 5], clients: anyClients };
 export const realCluster: SwarmKind = {
   title: 'A cluster of real nodes',
   isSimulated: false,
-  opening: [],
-  cycle: [
-    'any',
-    'light mix',
-    'light tour',
-    'light scenario',
-    'light mix',
-    'light tour',
-    'light scenario',
-    'light tour',
-    'light mix',
-    'light tour',
-    'light mix',
-    'light scenario',
-    'light mix',
-  ],
+  ...withLongTests(
+    [
+      'any',
+      'light mix',
+      'light tour',
+      'light scenario',
+      'light mix',
+      'light tour',
+      'light scenario',
+      'light tour',
+      'light mix',
+      'light tour',
+      'light mix',
+      'light scenario',
+      'light mix',
+    ],
+    ['long mix', 'long scenarios', 'long mix'],
+  ),
   any: { scenario: 0.65, tour: 0 },
   tourPart: (index) => ({ part: index % 4, parts: 4 }),
   // With longer faults, a test of the tour would end before it had injected all of its kinds. The mixes and the
@@ -116,11 +127,35 @@ export const realCluster: SwarmKind = {
   drawFaults: drawByRole,
 };
 
+/** A change of members takes a second or more, and often has to wait for the previous one, so several tests do little else. */
+export const changingCluster: SwarmKind = {
+  ...realCluster,
+  title: 'A cluster of real nodes whose members can change',
+  ...withLongTests(
+    [
+      'members',
+      'light mix',
+      'light tour',
+      'light scenario',
+      'light members',
+      'light tour',
+      'light members',
+      'light tour',
+      'light members',
+      'light tour',
+      'light members',
+      'light scenario',
+      'light mix',
+    ],
+    ['long mix', 'long scenarios', 'long members'],
+  ),
+};
+
 /** A single server has no elections in which one fault could mask another, so every test has all the common faults. */
 export const oneServer: SwarmKind = {
   ...realCluster,
   title: 'A single real server',
-  cycle: ['mix', ...times(REAL_CYCLE - 1, 'light mix')],
+  ...withLongTests(['mix', ...times(REAL_CYCLE - 1, 'light mix')], times(LONG_TESTS.at.length, 'long mix')),
   // With many clients, transactions mostly wait for each other, and few of them commit.
   shapes: {
     other: { ...REAL, clients: (_, hasTransactions) => (hasTransactions ? [4, 8, 8, 20] : anyClients()) },
@@ -143,6 +178,7 @@ export const oneServer: SwarmKind = {
 export const application: SwarmKind = {
   ...realCluster,
   title: 'An application with several services',
+  opening: [],
   cycle: ['mix'],
   // The number of clients is not varied. With only a few, all of them would soon be waiting for the faulty service.
   shapes: { other: { nodes: REAL.nodes } },
@@ -155,12 +191,19 @@ export const application: SwarmKind = {
 
 /**
  * Selects the kind of swarm for a test. If the number of nodes is not known yet, real nodes count as a cluster. The
- * three kinds for real nodes choose that number in the same way.
+ * kinds for real nodes choose that number in the same way.
  *
  * @param hasProperties Whether the workload runs the user's own actions or commands.
+ * @param hasMembership Whether the system can change its members.
  */
-export function kindOf(traits: RuntimeTraits, nodes?: number, hasProperties = false): SwarmKind {
+export function kindOf(
+  traits: RuntimeTraits,
+  nodes?: number,
+  hasProperties = false,
+  hasMembership = false,
+): SwarmKind {
   if (traits.hasVirtualTime) return traits.killLosesUnsyncedData ? kit : programs;
   if (nodes === 1) return oneServer;
-  return hasProperties ? application : realCluster;
+  if (hasProperties) return application;
+  return hasMembership ? changingCluster : realCluster;
 }

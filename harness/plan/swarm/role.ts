@@ -8,9 +8,19 @@ import { seeded } from '../../random.ts';
  * - `mix` injects a random selection of plain faults, which may overlap.
  * - `tour` injects a few kinds of plain fault, one after another, as the next test of a tour.
  * - `any` lets the test's seed choose between `scenario`, `tour` and `mix`.
+ * - `members` changes the members many times (see {@link Fault.forMembers}).
+ * - `scenarios` runs all scenarios in random order, as far as its time allows.
  * - A `light` test runs few operations, so that several can run side by side.
+ * - A `long` test lasts several times as long as the others, and runs at the full rate.
  */
-export type SwarmStep = 'any' | 'turn' | 'mix' | 'tour' | `light ${'mix' | 'scenario' | 'tour'}`;
+export type SwarmStep =
+  | 'any'
+  | 'turn'
+  | 'mix'
+  | 'members'
+  | 'tour'
+  | `light ${'mix' | 'scenario' | 'tour' | 'members'}`
+  | `long ${'mix' | 'scenarios' | 'members'}`;
 
 /** The order of the tests in one kind of swarm. */
 export interface Order {
@@ -50,13 +60,14 @@ export interface TourPart {
 
 /** The purpose of a test within its swarm. */
 export interface SwarmRole {
-  readonly faults: 'scenario' | 'mix' | TourPart;
+  readonly faults: 'scenario' | 'scenarios' | 'members' | 'mix' | TourPart;
   /**
-   * If the scenarios take turns, this test gets the turn `number`, counting from 0. All tests of the swarm share
+   * If the scenarios or their variants take turns, this test gets the turn `number`, counting from 0. All tests of the swarm share
    * `seed`, which breaks ties.
    */
   readonly turn?: { readonly number: number; readonly seed: number };
   readonly isLight?: boolean;
+  readonly isLong?: boolean;
   /** True if the test exercises the system's maintenance commands. This is chosen together with the test's settings. */
   readonly favorsMaintenance?: boolean;
 }
@@ -84,11 +95,20 @@ export function roleOf(order: Order, seed: number, position?: SwarmPosition): Sw
     case 'any':
       return drawRole(order, seed);
     case 'mix':
+    case 'members':
       return { faults: step };
     case 'light mix':
       return { faults: 'mix', isLight: true };
     case 'light scenario':
       return { faults: 'scenario', isLight: true };
+    case 'light members':
+      return { faults: 'members', isLight: true, turn: { number: countIn(earlier), seed: shared } };
+    case 'long mix':
+      return { faults: 'mix', isLong: true };
+    case 'long scenarios':
+      return { faults: 'scenarios', isLong: true };
+    case 'long members':
+      return { faults: 'members', isLong: true };
     case 'turn':
       return { faults: 'scenario', turn: { number: countIn(earlier), seed: shared } };
     case 'tour':

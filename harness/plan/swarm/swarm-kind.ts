@@ -61,6 +61,15 @@ export interface TestToDraw {
  */
 export const REAL_CYCLE = 13;
 
+/**
+ * Every cycle after the first has long tests, because some bugs need a long log, or many faults in a row. `at` lists
+ * their positions in the cycle, counting from 0, and each takes the time of `slots` ordinary tests.
+ */
+export const LONG_TESTS: { readonly at: readonly number[]; readonly slots: number } = {
+  at: [0, 4, 8],
+  slots: 4,
+};
+
 /** The highest rate at which a test on real nodes counts as light, in operations per second. */
 export const LIGHT_RATE = 50;
 /**
@@ -71,7 +80,7 @@ const LIGHT: Partial<Shape> = { clients: (nodes) => [nodes + 3], rates: [40], is
 
 /** Returns the shape of a test that has the given role. */
 export function shapeOf({ shapes }: SwarmKind, { faults, turn, isLight }: SwarmRole): Shape {
-  const name = turn ? 'turn' : typeof faults === 'object' ? 'tour' : faults;
-  const shape = (name === 'scenario' ? undefined : shapes[name]) ?? shapes.other;
+  const own = turn ? shapes.turn : typeof faults === 'object' ? shapes.tour : faults === 'mix' && shapes.mix;
+  const shape = own || shapes.other;
   return isLight ? { ...shape, ...LIGHT } : shape;
 }

@@ -8,6 +8,7 @@ import type { Capability } from '../../../harness/runtime.ts';
 import type { ScenarioCluster } from '../scenario-cluster.ts';
 import { allLinks } from '../shapes.ts';
 import { skewClock } from './clocks.ts';
+import { commandSteps } from './commands.ts';
 import { diskSteps } from './disks.ts';
 import { linkSteps } from './links.ts';
 import { RemovedMembers } from './members.ts';
@@ -58,6 +59,8 @@ export async function openScenarioCluster(
       successorMs: scenario.successorMs,
       tolerated: scenario.tolerated,
       hasElections: scenario.hasElections,
+      isSimulated: scenario.realNodes === undefined,
+      pace: 1,
       hasMembership: context.features.members !== undefined,
       progress: scenario.progress?.promise ?? 'none',
       serves: context.serves,
@@ -69,10 +72,12 @@ export async function openScenarioCluster(
       ...diskSteps(state, ofNodes),
       ...quorumSteps(state),
       ...waitingSteps(state),
+      ...commandSteps(state),
       rarePathsAt: async ({ name }) => (await context.features.rarePathsAt?.(name)) ?? [],
       skewClock: (clock, skew, ...on) => skewClock(state, clock, skew, on),
       removeMember: (node, at) => members.remove(node, at),
-      returnMember: (node, as) => members.return(node, as),
+      isRemoved: (node, at) => members.isRemoved(node, at),
+      returnMember: (node, as, onAccepted) => members.return(node, as, onAccepted),
     },
     affected: state.affected,
     evidence: () => state.observations.evidence(context.signal.aborted),
