@@ -95,6 +95,9 @@ export class RemovedMembers {
   async #rejoinReal(node: Node, as: MemberRole, onAccepted?: () => void): Promise<void> {
     const { clients, note } = this.#state.context;
     await this.#requests.get(node);
+    // Some systems, such as etcd, refuse a second learner, and the request would be retried for a minute.
+    if (as === 'learner' && this.#rejoining.keys().some((other) => other !== node))
+      throw new Error('another node is still joining');
     if (!this.#rejoining.has(node)) this.#rejoining.set(node, clients.redirect([node]));
     await this.#members().join(node, as, note, undefined, onAccepted);
     if (as === 'learner') return;
