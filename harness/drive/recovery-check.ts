@@ -203,12 +203,14 @@ export class RecoveryCheck {
       const next: typeof source.next = (turn) => (ended ? 'done' : source.next(turn));
       const running = runLoad({ name: 'main', perSecond, faultsAllowed: false }, { next, ...observe });
       const load = running.finally(() => (this.#mustStop ||= !ended));
-      return await watch().finally(() => {
+      try {
+        return await watch();
+      } finally {
         ended = true;
         // A client that cannot connect never asks for an operation, so it never learns that the load has ended.
         const timer = time.after(plan.deadlineMs + ENDING_MS, stopLoad);
-        return load.finally(() => timer.cancel());
-      });
+        await load.finally(() => timer.cancel());
+      }
     };
   }
 

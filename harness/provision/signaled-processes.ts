@@ -1,9 +1,12 @@
 /** Finds the processes of a node that a fatal signal has ended, and reads their stacks from their core dumps. */
+import { readdir, readFile } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
-import type { Agent } from '../agent/agent.ts';
-import type { SignaledProcess, SignaledProcesses, StartedProgram } from '../runtime.ts';
+import { Agent, agentScript } from '../agent/agent.ts';
+import type { Member, SignaledProcess, SignaledProcesses, StartedProgram } from '../runtime.ts';
 import { fatalSignalOf } from '../support/crash-cause.ts';
+import { nodeEnvironment } from '../support/node-variables.ts';
 import { signalName } from '../support/signal-name.ts';
+import { startProgram } from '../support/start-program.ts';
 import { settledWithin } from './docker/engine/request-timeout.ts';
 import { decode, encode } from './processes.ts';
 
@@ -87,7 +90,9 @@ interface CoreDumpPlace {
   readonly pid: number;
   readonly start: (
     command: readonly string[],
-  ) => Promise<Pick<StartedProgram, 'stdout' | 'stderr' | 'ended'> & { close(): void }>;
+  ) => Promise<
+    Pick<StartedProgram, 'stdout' | 'stderr'> & { readonly ended: Promise<unknown>; close(): void }
+  >;
 }
 
 /**
@@ -132,3 +137,45 @@ const whyNotCollected = (pattern: string): string | undefined =>
   /^[|@]|\//.test(pattern)
     ? `this machine sends core dumps to ${pattern.replace(/^[|@]+/, '').split(' ')[0]}, where you may find one. Labrys reads them only if kernel.core_pattern is a plain file name, such as “core”`
     : undefined;
+
+/** Watches nodes that are ordinary child processes of Labrys on Linux. It runs an agent until it is disposed of. */
+export class ChildWatcher implements Disposable {
+  readonly #program = startProgram(['perl', agentScript('agent.pl')], { env: nodeEnvironment() });
+  readonly #agent = new Agent(this.#program.stdin, this.#program.stdout);
+
+  constructor() {
+    this.#program.stderr.resume();
+  }
+
+  /** @param pidOf returns the node's main process, or undefined while the node is down */
+  async watch({ name, data }: Member, pidOf: () => number | undefined): Promise<WatchedProcesses> {
+    const agent = this.#agent;
+    let known = new Set<number>();
+    const watched = new WatchedProcesses(agent, name, async () => {
+      const main = pidOf();
+      const pids = main === undefined ? [] : await withDescendants(main);
+      // The limit on core dumps is raised for each process, so that it stays as it is for Labrys itself.
+      for (const pid of pids) if (!known.has(pid)) await agent.request('allow-cores', pid).catch(() => {});
+      known = new Set(pids);
+      return pids;
+    });
+    const start = async (command: readonly string[]) => {
+      const started = startProgram(command);
+      return { ...started, close: () => started.signal('SIGKILL') };
+    };
+    watched.coreDumps = await allowCoreDumps({ agent, pid: this.#program.pid ?? 0, start }, data);
+    return watched;
+  }
+
+  [Symbol.dispose](): void {
+    this.#program.signal('SIGKILL');
+  }
+}
+
+/** Returns a process and its descendants on Linux. */
+async function withDescendants(pid: number): Promise<number[]> {
+  const threads = await readdir(`/proc/${pid}/task`).catch(() => []);
+  const lists = threads.map((id) => readFile(`/proc/${pid}/task/${id}/children`, 'utf8').catch(() => ''));
+  const children = (await Promise.all(lists)).join(' ').match(/\d+/g) ?? [];
+  return [pid, ...(await Promise.all(children.map((child) => withDescendants(Number(child))))).flat()];
+}

@@ -3,16 +3,15 @@
  * network.
  */
 import { execFile } from 'node:child_process';
-import { cp, lstat, mkdir, readdir, readFile } from 'node:fs/promises';
+import { cp, lstat, mkdir, readFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import { promisify } from 'node:util';
 import { escapeControls } from 'knossos-js/results';
-import { Agent, agentScript } from '../../agent/agent.ts';
 import { EnvironmentError } from '../../errors.ts';
 import { lastLinesIn, nodeFolder, outputReader, recordOutput } from '../../provision/output.ts';
 import { registerRun } from '../../provision/run-registry.ts';
-import { allowCoreDumps, WatchedProcesses } from '../../provision/signaled-processes.ts';
+import { ChildWatcher, type WatchedProcesses } from '../../provision/signaled-processes.ts';
 import type { ClusterSpec, Cluster, ExitStatus, Member, Node, NodeState } from '../../runtime.ts';
 import { onLines } from '../../support/sockets.ts';
 import { startProgram, type SpawnedProgram } from '../../support/start-program.ts';
@@ -54,7 +53,9 @@ export async function startProcesses(
   });
   resources.defer(async () => void (await Promise.all(nodes.map((node) => node.kill()))));
   for (const { data } of members) await mkdir(data, { recursive: true });
-  if (process.platform === 'linux') resources.use(await watchSignals(nodes, members));
+  const watcher = process.platform === 'linux' ? resources.use(new ChildWatcher()) : undefined;
+  for (const [i, node] of nodes.entries())
+    node.signaled = await watcher?.watch(members[i] as Member, () => node.pid);
   for (const node of nodes) await node.start();
   const owned = resources.move();
   return {
@@ -66,38 +67,6 @@ export async function startProcesses(
     },
     [Symbol.asyncDispose]: () => owned.disposeAsync(),
   };
-}
-
-/** Starts an agent that learns which of the nodes' processes a signal has ended, and that reads their core dumps. */
-async function watchSignals(nodes: readonly ProcessNode[], members: readonly Member[]): Promise<Disposable> {
-  const program = startProgram(['perl', agentScript('agent.pl')], { env: nodeEnvironment() });
-  program.stderr.resume();
-  const agent = new Agent(program.stdin, program.stdout);
-  const start = async (command: readonly string[]) => {
-    const started = startProgram(command);
-    return { ...started, close: () => started.signal('SIGKILL') };
-  };
-  for (const [i, node] of nodes.entries()) {
-    let known = new Set<number>();
-    node.signaled = new WatchedProcesses(agent, node.name, async () => {
-      const pids = node.pid === undefined ? [] : await withDescendants(node.pid);
-      // The limit on core dumps is raised for each process, because raising that of Labrys would affect Labrys too.
-      for (const pid of pids) if (!known.has(pid)) await agent.request('allow-cores', pid).catch(() => {});
-      known = new Set(pids);
-      return pids;
-    });
-    const { data } = members[i] as Member;
-    node.signaled.coreDumps = await allowCoreDumps({ agent, pid: program.pid ?? 0, start }, data);
-  }
-  return { [Symbol.dispose]: () => program.signal('SIGKILL') };
-}
-
-/** Returns a process and its descendants on Linux. */
-async function withDescendants(pid: number): Promise<number[]> {
-  const threads = await readdir(`/proc/${pid}/task`).catch(() => []);
-  const lists = threads.map((id) => readFile(`/proc/${pid}/task/${id}/children`, 'utf8').catch(() => ''));
-  const children = (await Promise.all(lists)).join(' ').match(/\d+/g) ?? [];
-  return [pid, ...(await Promise.all(children.map((child) => withDescendants(Number(child))))).flat()];
 }
 
 const isFileOrFolder = (path: string): Promise<boolean> =>
