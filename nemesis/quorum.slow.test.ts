@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { ActiveFaults } from '../harness/drive/active-faults.ts';
+import { ActiveFaults } from '../harness/drive/faults/active-faults.ts';
 import type { FaultContext, Injection } from '../harness/fault.ts';
 import { majoritySurvives, leavesMajority, type Unavailable, majorityOf } from '../harness/quorum.ts';
 import type { Link } from '../harness/runtime.ts';

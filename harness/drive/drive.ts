@@ -1,13 +1,13 @@
 import type { ClientBinding } from '../client.ts';
 import { EnvironmentError, LabrysError, UsageError } from '../errors.ts';
-import { AssertionRecorder } from './assertions.ts';
-import { withCallbacks, type WatchedCallbacks } from './callbacks.ts';
-import { readySeconds, startShare, untilAllReady } from './ready.ts';
-import { withOwnKeys } from './own-keys.ts';
+import { AssertionRecorder } from './watch/assertions.ts';
+import { withCallbacks, type WatchedCallbacks } from './load/callbacks.ts';
+import { readySeconds, startShare, untilAllReady } from './start/ready.ts';
+import { withOwnKeys } from './start/own-keys.ts';
 import type { DriveRequest, DriveSummary } from './request.ts';
 import { RunDriver } from './run.ts';
-import { startWorkload, type Started } from './start-workload.ts';
-import { systemVersion } from './system-version.ts';
+import { startWorkload, type Started } from './start/start-workload.ts';
+import { systemVersion } from './start/system-version.ts';
 import { explain, withTimeout } from './timeout.ts';
 
 /**

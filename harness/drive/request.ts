@@ -11,10 +11,10 @@ import type { Settings, System } from '../system.ts';
 import type { Time } from '../time.ts';
 import type { RuntimeTraits } from '../traits.ts';
 import type { Workload } from '../workload.ts';
-import type { Counts } from './load.ts';
-import type { FaultCounts } from './nemesis.ts';
-import type { LoopDelay } from './event-loop-monitor.ts';
-import type { Crash } from './exits.ts';
+import type { Counts } from './load/load.ts';
+import type { FaultCounts } from './faults/nemesis.ts';
+import type { LoopDelay } from './load/event-loop-monitor.ts';
+import type { Crash } from './watch/exits.ts';
 
 export interface DriveRequest {
   readonly plan: Plan;

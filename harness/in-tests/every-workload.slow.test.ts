@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { loadWorkload, namesOfWorkloads } from '../plan/plugins.ts';
-import { generatorOf } from '../drive/source.ts';
+import { generatorOf } from '../drive/load/source.ts';
 import { seeded } from '../random.ts';
 import { simulation, type Scenario } from './fast-check.ts';
 import './vitest.ts'; // oxlint-disable-line import/no-unassigned-import

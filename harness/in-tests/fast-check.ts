@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import * as fc from 'fast-check';
 import type { Operations } from 'knossos-js';
-import { generatorOf } from '../drive/source.ts';
+import { generatorOf } from '../drive/load/source.ts';
 import type { Fault } from '../fault.ts';
 import { parseNemesis } from '../plan/parse.ts';
 import type { Plan, ScheduledFault } from '../record/plan.ts';

@@ -2,7 +2,7 @@
  * Implements `labrys errors`. For each error that a system returns, it measures whether the failed writes took effect
  * anyway.
  */
-import { generatorOf } from '../drive/source.ts';
+import { generatorOf } from '../drive/load/source.ts';
 import { UsageError } from '../errors.ts';
 import { adviceOn, tallyWrites } from '../judge/write-errors.ts';
 import { reproduceCommand, type Test } from '../plan/command-line.ts';

@@ -4,7 +4,7 @@
 import { inspect } from 'node:util';
 import type { Verdict } from 'knossos-js';
 import { escapeControls } from 'knossos-js/results';
-import { contradictionRecorder, NodeReports, type Contradiction } from '../drive/node-reports.ts';
+import { contradictionRecorder, NodeReports, type Contradiction } from '../drive/watch/node-reports.ts';
 import { messageOf } from '../drive/timeout.ts';
 import { PRINTED_REPORTS } from '../record/node-reports-check.ts';
 import type { Recorder } from '../record/recorder.ts';

@@ -1,5 +1,5 @@
 /** Runs one test of a swarm on real nodes, either in the swarm's own process or in a {@link Child}. */
-import { STORED_DATA } from '../drive/stored-data.ts';
+import { STORED_DATA } from '../drive/ending/stored-data.ts';
 import { RECOVERY } from '../judge/symptoms.ts';
 import { covers, CRASH, PROGRESS, withoutPrefix } from '../known-problem.ts';
 import type { Test } from '../plan/command-line.ts';

@@ -1,6 +1,6 @@
 /** Checks a history while it is still being recorded. */
 import { setTimeout } from 'node:timers/promises';
-import { STORED_DATA } from '../drive/stored-data.ts';
+import { STORED_DATA } from '../drive/ending/stored-data.ts';
 import { Excerpts } from '../judge/excerpt.ts';
 import { violationSoFar } from '../judge/judge.ts';
 import { covers } from '../known-problem.ts';

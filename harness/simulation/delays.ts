@@ -2,7 +2,7 @@
  * Simulates long network and disk delays, in the form of late messages and slow syncs. A few of these occur even when
  * no fault is active.
  */
-import { KindCounter } from '../drive/kind-counter.ts';
+import { KindCounter } from '../drive/faults/kind-counter.ts';
 import { logUniform, type Random } from '../random.ts';
 import type { LateMessages, RareDelay, RareDelays, SimulatedDelays } from '../runtime.ts';
 import type { NetworkConditions } from './conditions.ts';

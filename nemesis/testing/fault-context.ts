@@ -1,6 +1,6 @@
 import type { ClientControl, FaultContext } from '../../harness/fault.ts';
 import type { Unavailable } from '../../harness/quorum.ts';
-import { sharedCuts, sharedShaping } from '../../harness/drive/links.ts';
+import { sharedCuts, sharedShaping } from '../../harness/drive/faults/links.ts';
 import { seeded } from '../../harness/random.ts';
 import type { Testbed } from './testbed.ts';
 

@@ -4,7 +4,12 @@ import { join } from 'node:path';
 
 export default {
   // Stryker cannot activate a mutant in another thread, so it could never kill one in `judge/worker.ts`.
-  mutate: ['harness/{drive,judge,plan}/*.ts', '!**/*.test.ts', '!harness/judge/worker.ts'],
+  mutate: [
+    'harness/{drive,drive/*,judge,plan}/*.ts',
+    '!**/*.test.ts',
+    '!**/testing/**',
+    '!harness/judge/worker.ts',
+  ],
   // Most string literals are the text of messages, which no verdict depends on.
   mutator: { excludedMutations: ['StringLiteral'] },
   // Skip mutants in module-level constants, because each of them would require running all tests.

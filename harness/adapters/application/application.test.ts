@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { endingOfError } from '../../drive/operation-errors.ts';
+import { endingOfError } from '../../drive/load/operation-errors.ts';
 import { application, type Application, type Check } from './application.ts';
 import { CallLog } from './client.ts';
 import { endingOfStatus, Exchanges } from './exchanges.ts';

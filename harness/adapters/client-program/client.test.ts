@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Call, Connection } from '../../client.ts';
-import { ClientSession } from '../../drive/sessions.ts';
+import { ClientSession } from '../../drive/load/sessions.ts';
 import { ProgramClient } from './client.ts';
 
 /**

@@ -6,10 +6,10 @@ import { memoryRecorder } from '../../record/recorder.ts';
 import type { Node } from '../../runtime.ts';
 import type { Time } from '../../time.ts';
 import type { OperationGenerator } from '../../workload.ts';
-import { Load, type LoadRequest } from '../load.ts';
-import { Triggers } from '../triggers.ts';
-import { SuspectNodes } from '../suspect-nodes.ts';
-import { SteadyState } from '../steady-state.ts';
+import { Load, type LoadRequest } from '../load/load.ts';
+import { Triggers } from '../faults/triggers.ts';
+import { SuspectNodes } from '../load/suspect-nodes.ts';
+import { SteadyState } from '../ending/steady-state.ts';
 import { virtualTime } from './virtual-time.ts';
 
 /** The objects through which a test can interact with a {@link Load} while it runs. */

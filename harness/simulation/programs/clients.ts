@@ -5,7 +5,7 @@
  */
 import type { Call, CallDetails, ClientBinding, Session, StartedWorkload } from '../../client.ts';
 import { formChooser } from '../../support/choose-form.ts';
-import { HttpRequests } from '../../drive/http-requests.ts';
+import { HttpRequests } from '../../drive/load/http-requests.ts';
 import { servicesOfNodes } from '../../support/node-services.ts';
 import { resolveOwnPackages } from '../../support/resolve-packages.ts';
 import type { Node } from '../../runtime.ts';

@@ -17,8 +17,8 @@ import type { ClusterSpec, Member, Node } from '../../runtime.ts';
 import type { Settings, System, SystemContext } from '../../system.ts';
 import type { ProgramMachine } from './machine.ts';
 import { pack, packError, unpack, unpackError, type PackedError } from './values.ts';
-import { ClientCall } from '../../drive/operation.ts';
-import { ClientSession } from '../../drive/sessions.ts';
+import { ClientCall } from '../../drive/load/operation.ts';
+import { ClientSession } from '../../drive/load/sessions.ts';
 
 /** The settings that the clients' program receives as its command-line argument. */
 export interface ClientsSetup extends Pick<ClusterSpec, 'ports'> {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { idleGrowth } from '../../drive/idle-growth.ts';
+import { idleGrowth } from '../../drive/faults/idle-growth.ts';
 import type { Time } from '../../time.ts';
 import { withPrograms } from './testing/cluster.ts';
 

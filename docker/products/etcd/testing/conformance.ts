@@ -12,7 +12,7 @@ import {
   type Settings,
 } from '../../../../harness/index.ts';
 import { invocation as call } from '../../../../harness/provision/testing/test-cluster.ts';
-import { membersOf } from '../../../../harness/drive/members.ts';
+import { membersOf } from '../../../../harness/drive/faults/members.ts';
 import { faultContexts } from '../../../../nemesis/testing/fault-context.ts';
 import membership from '../../../../nemesis/membership.ts';
 import { realTime } from '../../../../harness/support/time-real.ts';

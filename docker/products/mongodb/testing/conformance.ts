@@ -1,5 +1,5 @@
 import { expect, test, vi } from 'vitest';
-import { membersOf } from '../../../../harness/drive/members.ts';
+import { membersOf } from '../../../../harness/drive/faults/members.ts';
 import { type Members, type Node, NotApplied, type Runtime } from '../../../../harness/index.ts';
 import { formChooser } from '../../../../harness/support/choose-form.ts';
 import { realTime } from '../../../../harness/support/time-real.ts';

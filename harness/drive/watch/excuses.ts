@@ -1,0 +1,51 @@
+/** Decides whether a fault excuses the failure of a process. docs/reference/crashes.md states the same rules. */
+import type { ExitStatus, Release } from '../../runtime.ts';
+import type { CrashCause } from '../../support/crash-cause.ts';
+
+/** A fault that affected a node at the time of its failure. */
+export interface Excuse {
+  readonly fault: string;
+  /** True if the fault damaged or denied a resource. Otherwise it only kills or stops nodes. */
+  readonly deniesResource: boolean;
+}
+
+/** The failure of a process that Labrys had not told to end, with what was happening to its node. */
+export interface ProcessFailure extends CrashCause {
+  /** The status of the node's main process. It is undefined if that is still running, or the runtime cannot tell. */
+  readonly exitStatus: ExitStatus | undefined;
+  /** True if the node was starting while a fault was active or another node was down. */
+  readonly wasHindered: boolean;
+  /** True if the node was being removed from the cluster, or added to it. */
+  readonly wasChangingMembership: boolean;
+  /** The version that the node failed to start with, if it had just been installed. */
+  readonly release: Release | undefined;
+}
+
+/**
+ * What a failure counts as:
+ * - `crash`: nothing excuses it.
+ * - `stop`: it was deliberate, and `why` completes the sentence that lists it.
+ * - `refusal`: the node declined to run another version, so that the upgrade was not tested.
+ * - `kill`: a fault has ended the node by other means than a signal from Labrys.
+ */
+export type Ruling =
+  | { readonly is: 'crash' | 'refusal' | 'kill' }
+  | { readonly is: 'stop'; readonly why: string };
+
+/** @param failStops see {@link System.failStops} */
+export function rulingOn(
+  failure: ProcessFailure,
+  excuses: readonly Excuse[],
+  failStops: readonly RegExp[] = [],
+): Ruling {
+  const { kind, message = '', title, place, exitStatus } = failure;
+  const denial = excuses.find(({ deniesResource }) => deniesResource);
+  const isDeclared = failStops.some((pattern) => [message, title].some((text) => text.search(pattern) >= 0));
+  if (denial && (kind === 'stop' || (kind === 'assertion' && isDeclared)))
+    return { is: 'stop', why: `because of ${denial.fault}` };
+  if (kind !== 'stop') return { is: 'crash' };
+  if (failure.release) return { is: 'refusal' };
+  if (excuses.length > 0 && place === undefined && !exitStatus?.code) return { is: 'kill' };
+  if (failure.wasChangingMembership) return { is: 'stop', why: 'while its membership was being changed' };
+  return failure.wasHindered ? { is: 'stop', why: 'while it was starting during a fault' } : { is: 'crash' };
+}
