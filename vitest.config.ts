@@ -31,7 +31,7 @@ const waiting = {
  */
 const slow = ['**/*.slow.test.ts'];
 /** The slow tests of the catalog of mistakes, the protocols and the scenarios, which do not depend on real time. */
-const simulated = ['{test/catalog,docker/protocols,docker/products/local-first,nemesis}/**/*.slow.test.ts'];
+const simulated = ['{test/catalog,docker/protocols,docker/shared/local-first,nemesis}/**/*.slow.test.ts'];
 const never = ['**/node_modules/**', '**/dist/**', 'results/**'];
 
 // Node loads the sources itself, because the code that Vite generates takes longer to load and run. A few files are also

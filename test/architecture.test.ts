@@ -1,4 +1,4 @@
-import { globSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { expect, test } from 'vitest';
 
@@ -51,7 +51,7 @@ const importers: Record<string, RegExp> = {
   '@redis/client': /^docker\/products\/redis\/connection/,
   amqplib: /^docker\/products\/rabbitmq\/connection/,
   mongodb: /^docker\/products\/mongodb\/connection|^nemesis\/shared\/databases\/mongodb/,
-  mysql2: /^docker\/products\/mysql-session|^nemesis\/shared\/databases\/mysql/,
+  mysql2: /^docker\/shared\/mysql\/mysql-session|^nemesis\/shared\/databases\/mysql/,
   pg: /^docker\/products\/postgresql\/connection|^nemesis\/shared\/databases\/postgresql/,
   bullmq: /^docker\/products\/bullmq\//,
   'pg-boss': /^docker\/products\/pg-boss\//,
@@ -173,6 +173,12 @@ test('the systems under test import `labrys` by name, as a user’s file does', 
     ({ specifier, target }) => specifier.startsWith('.') && !target?.startsWith('docker/'),
   );
   expect(broken.map(({ file, specifier }) => `${file} imports ${specifier}`)).toEqual([]);
+});
+
+test('docker/products contains only products', () => {
+  const entries = globSync('docker/products/*', { cwd: root });
+  expect(entries).toContain('docker/products/etcd');
+  expect(entries.filter((entry) => !existsSync(join(root, entry, 'system.ts')))).toEqual([]);
 });
 
 test('the harness imports no system under test, not even in its tests', () => {

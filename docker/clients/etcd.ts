@@ -1,5 +1,5 @@
 import { defineClient } from 'labrys';
-import { RESOURCE_FAILURES } from '../products/fail-stops.ts';
+import { RESOURCE_FAILURES } from '../shared/fail-stops.ts';
 import { requestOnce } from '../products/etcd/api.ts';
 import etcd from '../products/etcd/system.ts';
 import { fixedOptions } from './shared/fixed-options.ts';

@@ -1,5 +1,5 @@
 import { type Connection, defineClient, type Node } from 'labrys';
-import { OF_MONGODB } from '../products/fail-stops.ts';
+import { OF_MONGODB } from '../shared/fail-stops.ts';
 import { clients } from '../products/mongodb/clients.ts';
 import { commandOnce } from '../products/mongodb/connection.ts';
 import mongodb from '../products/mongodb/system.ts';

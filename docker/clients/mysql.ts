@@ -7,12 +7,12 @@ import {
   type Settings,
   type SystemContext,
 } from 'labrys';
-import { OF_MYSQL } from '../products/fail-stops.ts';
+import { OF_MYSQL } from '../shared/fail-stops.ts';
 import { SCHEMA, statements } from '../products/galera/clients.ts';
-import { eventually } from '../products/http-api.ts';
-import { connectTo, type MysqlProduct, queryOnce } from '../products/mysql-session.ts';
-import { sqlClients } from '../products/sql-clients.ts';
-import type { Session, SqlDatabase } from '../products/sql-session.ts';
+import { eventually } from '../shared/clients/http-api.ts';
+import { connectTo, type MysqlProduct, queryOnce } from '../shared/mysql/mysql-session.ts';
+import { sqlClients } from '../shared/sql/sql-clients.ts';
+import type { Session, SqlDatabase } from '../shared/sql/sql-session.ts';
 import { untilAllSee } from './shared/separate-servers.ts';
 
 const OWN_DATABASE = 'labrys';

@@ -1,6 +1,6 @@
 import { defineClient, type Node, type SystemContext } from 'labrys';
-import { RESOURCE_FAILURES } from '../products/fail-stops.ts';
-import { leadersAmong } from '../products/http-api.ts';
+import { RESOURCE_FAILURES } from '../shared/fail-stops.ts';
+import { leadersAmong } from '../shared/clients/http-api.ts';
 import { clientsOf, SCHEMA, swarmWorkloads } from '../products/postgresql/clients.ts';
 import { connectTo, OWN_SCHEMA } from '../products/postgresql/connection.ts';
 import postgresql, { ask } from '../products/postgresql/system.ts';

@@ -7,8 +7,8 @@ import {
   type SystemContext,
   UsageError,
 } from 'labrys';
-import { RESOURCE_FAILURES } from '../products/fail-stops.ts';
-import { eventually } from '../products/http-api.ts';
+import { RESOURCE_FAILURES } from '../shared/fail-stops.ts';
+import { eventually } from '../shared/clients/http-api.ts';
 import { redisClients } from '../products/redis/clients.ts';
 import { replicationOptions } from '../products/redis/config.ts';
 import { ConnectionPool } from '../products/redis/connection-pool.ts';

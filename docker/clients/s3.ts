@@ -1,6 +1,6 @@
 import { defineClient } from 'labrys';
-import { eventually, type HttpProduct } from '../products/http-api.ts';
-import { onBucket, s3Clients } from '../products/s3.ts';
+import { eventually, type HttpProduct } from '../shared/clients/http-api.ts';
+import { onBucket, s3Clients } from '../shared/clients/s3.ts';
 import { untilAllSee } from './shared/separate-servers.ts';
 
 const product: HttpProduct = { name: 'S3', port: 's3' };

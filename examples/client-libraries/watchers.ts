@@ -6,7 +6,7 @@ import { Etcd3 } from 'etcd3';
 import { type Connection, defineSystem, type Settings } from 'labrys';
 import { connectTo, Stream, STREAM } from '../../docker/products/nats/connection.ts';
 import { connectTo as connectToEtcd, decode, encode } from '../../docker/products/etcd/api.ts';
-import { type SubscribedStore, subscriberOn } from '../../docker/products/watch-client.ts';
+import { type SubscribedStore, subscriberOn } from '../../docker/shared/clients/watch-client.ts';
 import { ports, servers } from './servers.ts';
 
 /**

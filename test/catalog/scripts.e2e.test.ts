@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'vitest';
-import { needs } from '../../docker/products/testing/suites.ts';
+import { needs } from '../../docker/shared/testing/suites.ts';
 import type { Result } from '../../harness/record/result.ts';
 import { labrys, noNamespaces, scratch, unless } from '../integration/labrys.ts';
 import { RESTARTS, SCRIPT_ROWS, SCRIPTS, SHOP } from './applications.ts';

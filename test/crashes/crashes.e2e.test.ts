@@ -2,7 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { release } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'vitest';
-import { needs } from '../../docker/products/testing/suites.ts';
+import { needs } from '../../docker/shared/testing/suites.ts';
 import type { Result } from '../../harness/record/result.ts';
 import { labrys, noNamespaces, scratch, unless } from '../integration/labrys.ts';
 import { CRASH_ROWS } from './rows.ts';

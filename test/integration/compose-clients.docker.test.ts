@@ -5,7 +5,7 @@
 import { existsSync, realpathSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { debianImage } from '../../docker/products/debian-image.ts';
+import { debianImage } from '../../docker/shared/install/debian-image.ts';
 import { commandPath } from '../../harness/index.ts';
 import type { Engine } from '../../harness/provision/docker/engine/engine.ts';
 import { ensureImage } from '../../harness/provision/docker/image/image.ts';

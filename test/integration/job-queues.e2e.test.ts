@@ -1,7 +1,7 @@
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { needs } from '../../docker/products/testing/suites.ts';
+import { needs } from '../../docker/shared/testing/suites.ts';
 import { labrys, noNamespaces, scratch, unless } from './labrys.ts';
 
 const missing = needs('redis-server', 'redis-cli', 'curl', 'python3', '/usr/lib/postgresql');

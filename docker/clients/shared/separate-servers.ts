@@ -1,5 +1,5 @@
 import { type Node, type SystemContext, UsageError } from 'labrys';
-import { eventually } from '../../products/http-api.ts';
+import { eventually } from '../../shared/clients/http-api.ts';
 
 /**
  * Returns the error to throw if the nodes are independent servers that do not share their data. If they were tested

@@ -1,6 +1,6 @@
 import type * as Automerge from '@automerge/automerge';
-import { syncProtocol } from '../local-first/node.ts';
-import { library } from '../local-first/replica.ts';
+import { syncProtocol } from '../../shared/local-first/node.ts';
+import { library } from '../../shared/local-first/replica.ts';
 
 type Entries = Record<string, number | string>;
 

@@ -1,4 +1,4 @@
-import { librarySystem } from '../local-first/library-system.ts';
+import { librarySystem } from '../../shared/local-first/library-system.ts';
 import protocol from './automerge.ts';
 import { known } from './known.ts';
 

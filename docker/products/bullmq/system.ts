@@ -1,5 +1,5 @@
 import { jobQueue, nodeProgram } from 'labrys/job-queue';
-import { type Payload, READY_TEXT } from '../job-worker.ts';
+import { type Payload, READY_TEXT } from '../../shared/clients/job-worker.ts';
 import { defineSystem, type Settings } from 'labrys';
 import { BACKOFF_MS, bullmqAt, LOCK_MS, ORDERED, PLAIN, storeOf } from './queues.ts';
 import { watchClient } from './watch.ts';

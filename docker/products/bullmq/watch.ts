@@ -5,7 +5,7 @@
 import { NotApplied } from 'labrys';
 import { storeUrl } from 'labrys/job-queue';
 import type { WatchEvent } from 'labrys/workloads/watch';
-import { subscriberOn, WAIT_MS } from '../watch-client.ts';
+import { subscriberOn, WAIT_MS } from '../../shared/clients/watch-client.ts';
 import { bullmqAt, storeOf } from './queues.ts';
 
 const QUEUE = 'watched';

@@ -1,4 +1,4 @@
-import { logError, type Payload, runJob, startWorker } from '../job-worker.ts';
+import { logError, type Payload, runJob, startWorker } from '../../shared/clients/job-worker.ts';
 import { bullmqAt, LOCK_MS, ORDERED, PLAIN } from './queues.ts';
 
 await startWorker(async (store) => {

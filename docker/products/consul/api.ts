@@ -1,5 +1,5 @@
 import { type Connection, HttpClient, type HttpRequest, NotApplied } from 'labrys';
-import type { VersionedStore } from '../versioned-store.ts';
+import type { VersionedStore } from '../../shared/clients/versioned-store.ts';
 
 /**
  * The connection timeout. It is long enough for any live node, because the kernel accepts connections even while the

@@ -2,7 +2,7 @@ import { clientsOn, NotApplied } from 'labrys';
 import queue from 'labrys/workloads/queue';
 import set from 'labrys/workloads/set';
 import uniqueIds from 'labrys/workloads/unique-ids';
-import { bankOn, counterOn, listAppendOn, registerOn } from '../versioned-store.ts';
+import { bankOn, counterOn, listAppendOn, registerOn } from '../../shared/clients/versioned-store.ts';
 import { ConsulApi, consulStore, encode, type StoredKey } from './api.ts';
 
 /**

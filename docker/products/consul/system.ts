@@ -1,7 +1,7 @@
 import { type SystemContext, deadline, defineSystem, type Member, type Node } from 'labrys';
-import { OF_HASHICORP_RAFT } from '../fail-stops.ts';
-import { debianImage } from '../debian-image.ts';
-import { leadersAmong } from '../http-api.ts';
+import { OF_HASHICORP_RAFT } from '../../shared/fail-stops.ts';
+import { debianImage } from '../../shared/install/debian-image.ts';
+import { leadersAmong } from '../../shared/clients/http-api.ts';
 import { ConsulApi } from './api.ts';
 import { clients } from './clients.ts';
 import { watchClient } from './watch.ts';

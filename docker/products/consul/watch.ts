@@ -1,5 +1,5 @@
 import { NotApplied } from 'labrys';
-import { type Batch, differences, WAIT_MS, watchClientOn } from '../watch-client.ts';
+import { type Batch, differences, WAIT_MS, watchClientOn } from '../../shared/clients/watch-client.ts';
 import { ConsulApi, encode, type StoredKey } from './api.ts';
 
 const PREFIX = 'watch/';

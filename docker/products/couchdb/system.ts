@@ -1,8 +1,8 @@
 import { clientsOn, defineSystem, type Member, type Node, NotApplied, parseAddress } from 'labrys';
 import set from 'labrys/workloads/set';
-import { RESOURCE_FAILURES } from '../fail-stops.ts';
-import { condaVersions } from '../conda-versions.ts';
-import { askerOf, eventually, HttpApi, type HttpProduct } from '../http-api.ts';
+import { RESOURCE_FAILURES } from '../../shared/fail-stops.ts';
+import { condaVersions } from '../../shared/install/conda-versions.ts';
+import { askerOf, eventually, HttpApi, type HttpProduct } from '../../shared/clients/http-api.ts';
 import { known } from './known.ts';
 
 const COUCHDB: HttpProduct = {

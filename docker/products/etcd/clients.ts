@@ -2,7 +2,7 @@ import { clientsOn } from 'labrys';
 import register from 'labrys/workloads/register';
 import set from 'labrys/workloads/set';
 import uniqueIds from 'labrys/workloads/unique-ids';
-import { bankOn, counterOn, listAppendOn } from '../versioned-store.ts';
+import { bankOn, counterOn, listAppendOn } from '../../shared/clients/versioned-store.ts';
 import { connectTo, decode, encode } from './api.ts';
 import { keysOf } from './forms.ts';
 import { etcdStore } from './store.ts';

@@ -1,5 +1,5 @@
 import { type Member, type Settings, type SystemOption, UsageError } from 'labrys';
-import { SLICE } from '../ballast.ts';
+import { SLICE } from '../../shared/stored-data/ballast.ts';
 
 /**
  * The options that set the server's thresholds, such as how many log entries trigger a snapshot. The defaults are

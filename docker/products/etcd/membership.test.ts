@@ -5,7 +5,7 @@ import { json } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
 import type { MembershipContext, Node } from '../../../harness/index.ts';
 import { realTime } from '../../../harness/support/time-real.ts';
-import { members } from '../testing/members.ts';
+import { members } from '../../shared/testing/members.ts';
 import { membership } from './membership.ts';
 
 test('a member that is added again before it has joined keeps its ID, and is wiped each time', async () => {

@@ -8,8 +8,8 @@ import {
   type SystemOption,
   Violation,
 } from 'labrys';
-import { ignoreUnlessViolation } from '../ballast.ts';
-import { PerCluster, sendsRandomCommands, wrongResult } from '../random-commands.ts';
+import { ignoreUnlessViolation } from '../../shared/stored-data/ballast.ts';
+import { PerCluster, sendsRandomCommands, wrongResult } from '../../shared/stored-data/random-commands.ts';
 import { connectTo, decode, encode } from './api.ts';
 import type { Event, Watch } from './model.ts';
 import { ignoring, type Link, type Reply, requireSame, ScratchKeys } from './scratch-keys.ts';

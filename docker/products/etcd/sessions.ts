@@ -1,5 +1,5 @@
 import type { Key } from 'knossos-js';
-import { sessionsClient } from '../session-tokens.ts';
+import { sessionsClient } from '../../shared/clients/session-tokens.ts';
 import { connectTo, decode, encode } from './api.ts';
 
 interface Response {

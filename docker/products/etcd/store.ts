@@ -1,5 +1,5 @@
 import type { Connection } from 'labrys';
-import type { VersionedStore } from '../versioned-store.ts';
+import type { VersionedStore } from '../../shared/clients/versioned-store.ts';
 import { connectTo, decode, encode } from './api.ts';
 
 /**

@@ -2,8 +2,8 @@
 import { connect } from 'node:http2';
 import { buffer } from 'node:stream/consumers';
 import type { Node, SystemContext } from 'labrys';
-import { checksumOf, namesOf, requireAgreement } from '../agreement.ts';
-import { absentKeysOf, KeyBallast } from '../key-ballast.ts';
+import { checksumOf, namesOf, requireAgreement } from '../../shared/stored-data/agreement.ts';
+import { absentKeysOf, KeyBallast } from '../../shared/stored-data/key-ballast.ts';
 import { decode, encode, requestOnce } from './api.ts';
 import { checkScratchKeys } from './random-commands.ts';
 

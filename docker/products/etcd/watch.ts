@@ -2,7 +2,13 @@ import { type IncomingMessage, request } from 'node:http';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { type Call, NotApplied, onLines, type Time } from 'labrys';
 import type { WatchEvent } from 'labrys/workloads/watch';
-import { Arrivals, type Batch, type Cursor, PositionGone, watchClientOn } from '../watch-client.ts';
+import {
+  Arrivals,
+  type Batch,
+  type Cursor,
+  PositionGone,
+  watchClientOn,
+} from '../../shared/clients/watch-client.ts';
 import { connectTo, decode, encode } from './api.ts';
 
 const PREFIX = 'watch/';

@@ -1,11 +1,11 @@
 import { defineSystem, type Node } from 'labrys';
-import { OF_MYSQL } from '../fail-stops.ts';
-import { debianVersions } from '../debian-image.ts';
-import { adminOf } from '../mysql-admin.ts';
-import { mysqlForms } from '../mysql-forms.ts';
-import { schemaOptions, variedSchema, verifierOf } from '../mysql-schema.ts';
-import { connectTo, queryOnce } from '../mysql-session.ts';
-import { runAs } from '../run-as.ts';
+import { OF_MYSQL } from '../../shared/fail-stops.ts';
+import { debianVersions } from '../../shared/install/debian-image.ts';
+import { adminOf } from '../../shared/mysql/mysql-admin.ts';
+import { mysqlForms } from '../../shared/mysql/mysql-forms.ts';
+import { schemaOptions, variedSchema, verifierOf } from '../../shared/mysql/mysql-schema.ts';
+import { connectTo, queryOnce } from '../../shared/mysql/mysql-session.ts';
+import { runAs } from '../../shared/install/run-as.ts';
 import { clients, GALERA, SCHEMA } from './clients.ts';
 import { filesOf, INITIALIZE_SCRIPT, START_SCRIPT } from './start.ts';
 import { known } from './known.ts';

@@ -1,7 +1,7 @@
 import { defineSystem, type Member, type Node, type Settings, type SystemContext } from 'labrys';
-import { condaVersions } from '../conda-versions.ts';
-import { askerOf, eventually } from '../http-api.ts';
-import { S3, s3Clients, untilStored } from '../s3.ts';
+import { condaVersions } from '../../shared/install/conda-versions.ts';
+import { askerOf, eventually } from '../../shared/clients/http-api.ts';
+import { S3, s3Clients, untilStored } from '../../shared/clients/s3.ts';
 import { known } from './known.ts';
 
 const CONFIG = 'garage.toml';

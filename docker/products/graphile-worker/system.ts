@@ -1,6 +1,6 @@
 import { jobQueue, nodeProgram } from 'labrys/job-queue';
 import type { Job } from 'labrys/workloads/jobs';
-import { READY_TEXT } from '../job-worker.ts';
+import { READY_TEXT } from '../../shared/clients/job-worker.ts';
 import { known } from './known.ts';
 
 const PACKAGES = ['graphile-worker@0'];

@@ -1,5 +1,5 @@
 import { Logger, run } from 'graphile-worker';
-import { logError, type Payload, runJob, startWorker } from '../job-worker.ts';
+import { logError, type Payload, runJob, startWorker } from '../../shared/clients/job-worker.ts';
 
 /** A logger that suppresses the library's routine messages about each job. */
 const logger = new Logger(() => (level, message, meta) => {

@@ -1,12 +1,12 @@
 import { generateKeyPairSync } from 'node:crypto';
 import { clientsOn, defineSystem, type Node, parseAddress } from 'labrys';
 import set from 'labrys/workloads/set';
-import { RESOURCE_FAILURES } from '../fail-stops.ts';
-import { condaVersions } from '../conda-versions.ts';
+import { RESOURCE_FAILURES } from '../../shared/fail-stops.ts';
+import { condaVersions } from '../../shared/install/conda-versions.ts';
 import { besideEtcd, ETCD_PORTS } from '../etcd/beside.ts';
 import etcd from '../etcd/system.ts';
-import { askerOf, eventually } from '../http-api.ts';
-import { counterOn, registerOn } from '../versioned-store.ts';
+import { askerOf, eventually } from '../../shared/clients/http-api.ts';
+import { counterOn, registerOn } from '../../shared/clients/versioned-store.ts';
 import { configMapStore, KUBERNETES, Objects, TOKEN } from './api.ts';
 import { lockClient } from './leases.ts';
 import { known } from './known.ts';

@@ -1,6 +1,6 @@
 import type * as Loro from 'loro-crdt';
-import { syncProtocol } from '../local-first/node.ts';
-import { covers, library, type OpenReplica, type Vector } from '../local-first/replica.ts';
+import { syncProtocol } from '../../shared/local-first/node.ts';
+import { covers, library, type OpenReplica, type Vector } from '../../shared/local-first/replica.ts';
 
 /** The timeout for entries of an ephemeral store, which is long enough that none expires during a run. */
 const TIMEOUT_MS = 1e10;

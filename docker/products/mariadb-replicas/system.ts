@@ -1,11 +1,11 @@
 import { join } from 'node:path';
 import { parseAddress } from 'labrys';
-import { debianVersions } from '../debian-image.ts';
+import { debianVersions } from '../../shared/install/debian-image.ts';
 import { isWritable } from '../mysql-replicas/operator.ts';
 import { commandsOf, filesOf, replicatedSystem } from '../mysql-replicas/replicated-system.ts';
-import { runAs } from '../run-as.ts';
-import { WAIT_MS } from '../session-tokens.ts';
-import type { Query } from '../sql-session.ts';
+import { runAs } from '../../shared/install/run-as.ts';
+import { WAIT_MS } from '../../shared/clients/session-tokens.ts';
+import type { Query } from '../../shared/sql/sql-session.ts';
 import { known } from './known.ts';
 
 const versions = debianVersions('galera', join(import.meta.dirname, '../galera'), {

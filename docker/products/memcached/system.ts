@@ -1,6 +1,6 @@
 import { clientsOn, deadline, defineSystem, type Node, NotApplied, type SystemContext } from 'labrys';
 import register from 'labrys/workloads/register';
-import { debianVersions } from '../debian-image.ts';
+import { debianVersions } from '../../shared/install/debian-image.ts';
 import { MemcachedConnection } from './connection.ts';
 import { Ring } from './ring.ts';
 

@@ -17,9 +17,9 @@ import {
   type SystemContext,
   Violation,
 } from 'labrys';
-import { libraryRetries } from '../library-retries.ts';
-import { untilAborted } from '../sql-session.ts';
-import { pacerOf } from '../sql-variations.ts';
+import { libraryRetries } from '../../shared/clients/library-retries.ts';
+import { untilAborted } from '../../shared/sql/sql-session.ts';
+import { pacerOf } from '../../shared/sql/sql-variations.ts';
 import { SET } from './config.ts';
 import { isVersion42 } from './versions.ts';
 

@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { commandPath, missingCommand } from 'labrys';
-import { debianImage, type Image } from '../debian-image.ts';
+import { debianImage, type Image } from '../../shared/install/debian-image.ts';
 
 /** Matches the files of the C library, which the base image already has. */
 const C_LIBRARY = /^(ld-linux|lib(c|dl|m|pthread|resolv|rt)\.so)/;

@@ -3,9 +3,9 @@
  * abandoned, so a command with an unknown outcome cannot affect a later comparison.
  */
 import { type AdminOperation, type Node, seeded, type SystemContext } from 'labrys';
-import { checksumOf, requireAgreement } from '../agreement.ts';
-import { ignoreUnlessViolation } from '../ballast.ts';
-import { PerCluster, sendsRandomCommands } from '../random-commands.ts';
+import { checksumOf, requireAgreement } from '../../shared/stored-data/agreement.ts';
+import { ignoreUnlessViolation } from '../../shared/stored-data/ballast.ts';
+import { PerCluster, sendsRandomCommands } from '../../shared/stored-data/random-commands.ts';
 import { type Db, type Document, helloOf, withClient } from './connection.ts';
 import { read, SCRATCH, ScratchCollection } from './scratch-collection.ts';
 import { MAINTENANCE_TIMEOUT_MS, version } from './server.ts';

@@ -4,7 +4,7 @@
  * may differ, so the caller must not compare them again.
  */
 import { type Random, seeded } from 'labrys';
-import { wrongResult } from '../random-commands.ts';
+import { wrongResult } from '../../shared/stored-data/random-commands.ts';
 import type { ClientSession, Db, Document, MongoClient, Timestamp } from './connection.ts';
 import { IDS, IGNORE_CASE, Syntax } from './random-syntax.ts';
 

@@ -9,9 +9,9 @@ import {
   type SystemOption,
   usesImages,
 } from 'labrys';
-import { retriesOption } from '../library-retries.ts';
-import { randomStatementsOption } from '../random-commands.ts';
-import { pausesOption } from '../sql-variations.ts';
+import { retriesOption } from '../../shared/clients/library-retries.ts';
+import { randomStatementsOption } from '../../shared/stored-data/random-commands.ts';
+import { pausesOption } from '../../shared/sql/sql-variations.ts';
 import { COLLECTIONS } from './clients.ts';
 import { CONFIG, filesOf, FOLDER } from './config.ts';
 import { commandOnce, DATABASE, withClient } from './connection.ts';

@@ -1,6 +1,6 @@
 import type { Key, ModelName } from 'knossos-js';
 import type { Settings } from 'labrys';
-import { sessionsClient, WAIT_MS } from '../session-tokens.ts';
+import { sessionsClient, WAIT_MS } from '../../shared/clients/session-tokens.ts';
 import { type ClientSession, ReplicaSet } from './connection.ts';
 
 /** The error code `MaxTimeMSExpired`, which means that a read gave up waiting for the server to catch up. */

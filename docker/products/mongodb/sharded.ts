@@ -1,5 +1,5 @@
 import { defineSystem, type Member, type Node, type SystemContext } from 'labrys';
-import { OF_MONGODB } from '../fail-stops.ts';
+import { OF_MONGODB } from '../../shared/fail-stops.ts';
 import { clients, COLLECTIONS } from './clients.ts';
 import { commandOnce, DATABASE, type Document, helloOf, withClient, expectedErrors } from './connection.ts';
 import { forms } from './forms.ts';

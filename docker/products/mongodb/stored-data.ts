@@ -7,7 +7,7 @@ import {
   type SystemOption,
   Violation,
 } from 'labrys';
-import { namesOf, requireAgreement } from '../agreement.ts';
+import { namesOf, requireAgreement } from '../../shared/stored-data/agreement.ts';
 import {
   amidChanges,
   ballastOption,
@@ -20,7 +20,7 @@ import {
   SLICE,
   slicesOf,
   strideOf,
-} from '../ballast.ts';
+} from '../../shared/stored-data/ballast.ts';
 import {
   type ClientSession,
   DATABASE,

@@ -1,6 +1,6 @@
 import { defineSystem, type Leader, type Node, type SystemContext, UsageError } from 'labrys';
-import { OF_MONGODB } from '../fail-stops.ts';
-import { tokensOption } from '../session-tokens.ts';
+import { OF_MONGODB } from '../../shared/fail-stops.ts';
+import { tokensOption } from '../../shared/clients/session-tokens.ts';
 import { clients } from './clients.ts';
 import { SET } from './config.ts';
 import { commandOnce, type Hello, helloOf, expectedErrors } from './connection.ts';

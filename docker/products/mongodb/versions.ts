@@ -1,5 +1,5 @@
 import type { Settings } from 'labrys';
-import { condaVersions } from '../conda-versions.ts';
+import { condaVersions } from '../../shared/install/conda-versions.ts';
 
 export const versions = condaVersions('mongodb', '8.3.7', { program: 'mongod' });
 

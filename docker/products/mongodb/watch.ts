@@ -1,6 +1,12 @@
 import { type Call, type ChooseForm, NotApplied } from 'labrys';
 import type { WatchEvent } from 'labrys/workloads/watch';
-import { type Batch, type Cursor, PositionGone, WAIT_MS, watchClientOn } from '../watch-client.ts';
+import {
+  type Batch,
+  type Cursor,
+  PositionGone,
+  WAIT_MS,
+  watchClientOn,
+} from '../../shared/clients/watch-client.ts';
 import { type Db, type Document, type Long, ReplicaSet, timeAfter, type Timestamp } from './connection.ts';
 
 const COLLECTION = 'watched';

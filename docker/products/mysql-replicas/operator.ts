@@ -1,8 +1,8 @@
 import type { Node, SystemContext } from 'labrys';
-import { connectTo, type MysqlProduct } from '../mysql-session.ts';
-import { WAIT_MS } from '../session-tokens.ts';
-import type { Query } from '../sql-session.ts';
-import type { SqlTokens } from '../sql-tokens.ts';
+import { connectTo, type MysqlProduct } from '../../shared/mysql/mysql-session.ts';
+import { WAIT_MS } from '../../shared/clients/session-tokens.ts';
+import type { Query } from '../../shared/sql/sql-session.ts';
+import type { SqlTokens } from '../../shared/sql/sql-tokens.ts';
 
 /**
  * During a failover, the old primary keeps acknowledging writes for this long after replication has stopped. No replica

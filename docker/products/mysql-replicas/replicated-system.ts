@@ -7,11 +7,11 @@ import {
   type System,
   type SystemOption,
 } from 'labrys';
-import { OF_MYSQL } from '../fail-stops.ts';
-import { eventually, leadersAmong } from '../http-api.ts';
-import { connectTo, type MysqlProduct, queryOnce } from '../mysql-session.ts';
-import { sessionsClient, tokensOption } from '../session-tokens.ts';
-import { type SqlTokens, sqlTokenStore } from '../sql-tokens.ts';
+import { OF_MYSQL } from '../../shared/fail-stops.ts';
+import { eventually, leadersAmong } from '../../shared/clients/http-api.ts';
+import { connectTo, type MysqlProduct, queryOnce } from '../../shared/mysql/mysql-session.ts';
+import { sessionsClient, tokensOption } from '../../shared/clients/session-tokens.ts';
+import { type SqlTokens, sqlTokenStore } from '../../shared/sql/sql-tokens.ts';
 import { ADMIN, isWritable, Operator, type Replication } from './operator.ts';
 
 const CLIENT: MysqlProduct = {

@@ -1,6 +1,6 @@
 import { parseAddress, type Settings, UsageError } from 'labrys';
-import { condaVersions } from '../conda-versions.ts';
-import { WAIT_MS, withTokens } from '../session-tokens.ts';
+import { condaVersions } from '../../shared/install/conda-versions.ts';
+import { WAIT_MS, withTokens } from '../../shared/clients/session-tokens.ts';
 import { formatGtids, type Gtids, mergeGtids, parseGtids } from './gtids.ts';
 import { commandsOf, filesOf, replicatedSystem } from './replicated-system.ts';
 import { known } from './known.ts';

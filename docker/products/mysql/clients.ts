@@ -1,6 +1,6 @@
-import { mysqlDialect } from '../mysql-forms.ts';
-import { type MysqlProduct, ownServer } from '../mysql-session.ts';
-import { COMMON_TABLES, sqlClients, type Statements } from '../sql-clients.ts';
+import { mysqlDialect } from '../../shared/mysql/mysql-forms.ts';
+import { type MysqlProduct, ownServer } from '../../shared/mysql/mysql-session.ts';
+import { COMMON_TABLES, sqlClients, type Statements } from '../../shared/sql/sql-clients.ts';
 
 const CLIENT: MysqlProduct = {
   account: { user: 'client', database: 'test' },

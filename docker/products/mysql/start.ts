@@ -1,6 +1,6 @@
 import { type Member, parseAddress, type Recipe, type Settings } from 'labrys';
-import { condaVersions } from '../conda-versions.ts';
-import { CREATE_SCRATCH } from '../scratch-directory.ts';
+import { condaVersions } from '../../shared/install/conda-versions.ts';
+import { CREATE_SCRATCH } from '../../shared/install/scratch-directory.ts';
 
 export const versions = condaVersions('mysql-server', '9.6.0', { program: 'mysqld' });
 

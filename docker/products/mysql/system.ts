@@ -1,11 +1,11 @@
 import { defineSystem, type Node, type SystemContext } from 'labrys';
-import { OF_MYSQL } from '../fail-stops.ts';
-import { randomStatementsOption } from '../random-commands.ts';
-import { eventually, leadersAmong } from '../http-api.ts';
-import { adminOf } from '../mysql-admin.ts';
-import { mysqlForms } from '../mysql-forms.ts';
-import { schemaOptions, variedSchema, verifierOf } from '../mysql-schema.ts';
-import { connectTo, queryOnce } from '../mysql-session.ts';
+import { OF_MYSQL } from '../../shared/fail-stops.ts';
+import { randomStatementsOption } from '../../shared/stored-data/random-commands.ts';
+import { eventually, leadersAmong } from '../../shared/clients/http-api.ts';
+import { adminOf } from '../../shared/mysql/mysql-admin.ts';
+import { mysqlForms } from '../../shared/mysql/mysql-forms.ts';
+import { schemaOptions, variedSchema, verifierOf } from '../../shared/mysql/mysql-schema.ts';
+import { connectTo, queryOnce } from '../../shared/mysql/mysql-session.ts';
 import { ADMIN, clients, SCHEMA } from './clients.ts';
 import { commandsOf, filesOf, versions } from './start.ts';
 import { known } from './known.ts';

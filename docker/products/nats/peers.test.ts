@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { members } from '../testing/members.ts';
+import { members } from '../../shared/testing/members.ts';
 import { peersOf } from './peers.ts';
 
 test('the file equals the one that three servers write when all have joined', () => {

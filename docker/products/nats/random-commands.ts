@@ -1,8 +1,8 @@
 /** Removes messages from scratch streams in many ways, and requires every way of reading them to agree with a model. */
 import { type Node, type Random, seeded, type SystemContext, type SystemOption } from 'labrys';
-import { PerCluster, wrongResult } from '../random-commands.ts';
-import { checksumOf } from '../agreement.ts';
-import { eventually } from '../http-api.ts';
+import { PerCluster, wrongResult } from '../../shared/stored-data/random-commands.ts';
+import { checksumOf } from '../../shared/stored-data/agreement.ts';
+import { eventually } from '../../shared/clients/http-api.ts';
 import { type NatsClient, withClient, type ConsumerConfig, type StoredMsg } from './connection.ts';
 import { jetStreamOf } from './monitoring.ts';
 import { matches, type Message, ScratchStream } from './scratch-stream.ts';

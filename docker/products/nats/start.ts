@@ -1,5 +1,5 @@
 import { commandPath, type Settings } from 'labrys';
-import { AUTO } from '../installed-versions.ts';
+import { AUTO } from '../../shared/install/installed-versions.ts';
 
 /**
  * A Bash script that runs its arguments as a command, and terminates that process once it has disabled JetStream.

@@ -5,8 +5,8 @@
  * published after all changes to the batch have been acknowledged. Only batches that have a marker are checked.
  */
 import { type AdminOperation, type Node, type SystemContext, Violation } from 'labrys';
-import { checksumOf, namesOf, requireAgreement } from '../agreement.ts';
-import { ignoreUnlessViolation } from '../ballast.ts';
+import { checksumOf, namesOf, requireAgreement } from '../../shared/stored-data/agreement.ts';
+import { ignoreUnlessViolation } from '../../shared/stored-data/ballast.ts';
 import { type NatsClient, STREAM, withClient } from './connection.ts';
 import { jetStreamOf } from './monitoring.ts';
 import { changeScratchStreams, checkScratchStreams, getAll } from './random-commands.ts';

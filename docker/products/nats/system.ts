@@ -1,6 +1,6 @@
 import { defineSystem, type Node, type Settings } from 'labrys';
-import { debianVersions } from '../debian-image.ts';
-import { eventually } from '../http-api.ts';
+import { debianVersions } from '../../shared/install/debian-image.ts';
+import { eventually } from '../../shared/clients/http-api.ts';
 import { clients } from './clients.ts';
 import { connectTo, forms, STREAM } from './connection.ts';
 import { ask, jetStreamOf, REQUEST_TIMEOUT_MS } from './monitoring.ts';

@@ -1,6 +1,6 @@
 import { execFileSync } from 'node:child_process';
 import { commandPath, type Settings, UsageError } from 'labrys';
-import { AUTO } from '../installed-versions.ts';
+import { AUTO } from '../../shared/install/installed-versions.ts';
 
 /**
  * Throws a {@link UsageError} if the version under test is older than 2.10. Those versions refuse to start if

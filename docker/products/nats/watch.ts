@@ -1,6 +1,6 @@
 import { type ChooseForm, NotApplied, type Time } from 'labrys';
 import type { WatchEvent } from 'labrys/workloads/watch';
-import { type Batch, type Cursor, WAIT_MS, watchClientOn } from '../watch-client.ts';
+import { type Batch, type Cursor, WAIT_MS, watchClientOn } from '../../shared/clients/watch-client.ts';
 import { type NatsClient, Stream, STREAM } from './connection.ts';
 
 const PREFIX = 'watch.';

@@ -1,6 +1,6 @@
 import type { Connection } from 'labrys';
-import { HttpApi, type HttpProduct } from '../http-api.ts';
-import { singleKeyStore, type VersionedStore } from '../versioned-store.ts';
+import { HttpApi, type HttpProduct } from '../../shared/clients/http-api.ts';
+import { singleKeyStore, type VersionedStore } from '../../shared/clients/versioned-store.ts';
 
 export const NOMAD: HttpProduct = {
   name: 'Nomad',

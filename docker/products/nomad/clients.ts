@@ -2,7 +2,7 @@ import type { Key } from 'knossos-js';
 import { clientsOn } from 'labrys';
 import lock from 'labrys/workloads/lock';
 import set from 'labrys/workloads/set';
-import { counterOn, registerOn } from '../versioned-store.ts';
+import { counterOn, registerOn } from '../../shared/clients/versioned-store.ts';
 import { nomadStore, Variables } from './api.ts';
 
 /** The shortest lease that Nomad allows. */

@@ -1,7 +1,7 @@
 import { defineSystem, type Member, type Node, parseAddress, type SystemContext } from 'labrys';
-import { OF_HASHICORP_RAFT } from '../fail-stops.ts';
-import { condaVersions } from '../conda-versions.ts';
-import { askerOf, eventually, leadersAmong } from '../http-api.ts';
+import { OF_HASHICORP_RAFT } from '../../shared/fail-stops.ts';
+import { condaVersions } from '../../shared/install/conda-versions.ts';
+import { askerOf, eventually, leadersAmong } from '../../shared/clients/http-api.ts';
 import { NOMAD } from './api.ts';
 import { clients } from './clients.ts';
 

@@ -3,7 +3,7 @@ import { clientsOn, NotApplied } from 'labrys';
 import counter from 'labrys/workloads/counter';
 import set from 'labrys/workloads/set';
 import uniqueIds from 'labrys/workloads/unique-ids';
-import { bankOn, listAppendOn, registerOn } from '../versioned-store.ts';
+import { bankOn, listAppendOn, registerOn } from '../../shared/clients/versioned-store.ts';
 import { TransactionError } from './connection.ts';
 import { increment, named, ovsdbStore, OvsdbStore } from './store.ts';
 

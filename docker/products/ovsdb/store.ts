@@ -1,5 +1,5 @@
 import type { Connection } from 'labrys';
-import type { VersionedStore } from '../versioned-store.ts';
+import type { VersionedStore } from '../../shared/clients/versioned-store.ts';
 import { OvsdbConnection, TransactionError, type Operation, type Result } from './connection.ts';
 
 /** The name of the database. */

@@ -1,6 +1,6 @@
 import { type SystemContext, deadline, defineSystem, type Leader, type Node } from 'labrys';
-import { RESOURCE_FAILURES } from '../fail-stops.ts';
-import { debianVersions } from '../debian-image.ts';
+import { RESOURCE_FAILURES } from '../../shared/fail-stops.ts';
+import { debianVersions } from '../../shared/install/debian-image.ts';
 import { clients } from './clients.ts';
 import { OvsdbConnection, type Result } from './connection.ts';
 import { DATABASE, SCHEMA, TICKS } from './store.ts';

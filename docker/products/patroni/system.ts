@@ -1,15 +1,15 @@
 import { join } from 'node:path';
 import { type SystemContext, deadline, defineSystem, type Member, type Node, type Settings } from 'labrys';
-import { RESOURCE_FAILURES } from '../fail-stops.ts';
-import { debianVersions } from '../debian-image.ts';
+import { RESOURCE_FAILURES } from '../../shared/fail-stops.ts';
+import { debianVersions } from '../../shared/install/debian-image.ts';
 import { CONFIG, configOf as etcdConfigOf, peerOf } from '../etcd/config.ts';
-import { eventually } from '../http-api.ts';
+import { eventually } from '../../shared/clients/http-api.ts';
 import { clientsOf, swarmWorkloads } from '../postgresql/clients.ts';
 import { ACCESS, FIND_PROGRAMS, SETTINGS } from '../postgresql/start.ts';
 import postgresql from '../postgresql/system.ts';
 import { watchClientOf } from '../postgresql/watch.ts';
 import { variedOptions } from '../postgresql/variations.ts';
-import { runAs } from '../run-as.ts';
+import { runAs } from '../../shared/install/run-as.ts';
 import { known } from './known.ts';
 
 /**

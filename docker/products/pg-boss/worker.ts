@@ -1,5 +1,5 @@
 import { type Job, PgBoss } from 'pg-boss';
-import { logError, type Payload, runJob, startWorker } from '../job-worker.ts';
+import { logError, type Payload, runJob, startWorker } from '../../shared/clients/job-worker.ts';
 import { ORDERED, PLAIN, QUEUE_OPTIONS } from './queues.ts';
 
 const handler = ([job]: Job<Payload>[]): Promise<void> => runJob((job as Job<Payload>).data);

@@ -7,10 +7,10 @@ import {
   type SystemContext,
   Violation,
 } from 'labrys';
-import { fillerKey, ignoreUnlessViolation, SLICE } from '../ballast.ts';
-import { amidBulkChanges } from '../sql-ballast.ts';
-import type { Query, Session } from '../sql-session.ts';
-import { tablesInUse, type WorkloadTable } from '../sql-variations.ts';
+import { fillerKey, ignoreUnlessViolation, SLICE } from '../../shared/stored-data/ballast.ts';
+import { amidBulkChanges } from '../../shared/sql/sql-ballast.ts';
+import type { Query, Session } from '../../shared/sql/sql-session.ts';
+import { tablesInUse, type WorkloadTable } from '../../shared/sql/sql-variations.ts';
 import { connectTo } from './connection.ts';
 import { ballastIn, majorVersionOf } from './forms.ts';
 import { type KeyIndex, possibleIndexes } from './indexes.ts';

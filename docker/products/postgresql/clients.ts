@@ -1,5 +1,5 @@
 import type { ClientBinding } from 'labrys';
-import { COMMON_TABLES, sqlClients, type Statements } from '../sql-clients.ts';
+import { COMMON_TABLES, sqlClients, type Statements } from '../../shared/sql/sql-clients.ts';
 import { Database } from './database.ts';
 import { dialectOf } from './forms.ts';
 import { sessionsOn } from './sessions.ts';

@@ -2,7 +2,7 @@ import { hash, randomUUID } from 'node:crypto';
 import { Socket } from 'node:net';
 import type { Client, QueryResult } from 'pg';
 import { type Account, NotApplied, parseAddress } from 'labrys';
-import { type Row, type Session, sessionOf, untilAborted } from '../sql-session.ts';
+import { type Row, type Session, sessionOf, untilAborted } from '../../shared/sql/sql-session.ts';
 
 /**
  * The timeout for connecting, including the handshake. The kernel of a paused node accepts connections, but its server

@@ -1,6 +1,6 @@
 import { type Connection, type Node, NotApplied } from 'labrys';
-import type { Query, Row, Session, SqlDatabase } from '../sql-session.ts';
-import { pacerOf } from '../sql-variations.ts';
+import type { Query, Row, Session, SqlDatabase } from '../../shared/sql/sql-session.ts';
+import { pacerOf } from '../../shared/sql/sql-variations.ts';
 import { connectTo, type Isolation } from './connection.ts';
 
 /** The longest time for which a transaction stays prepared, in ms, as if it were waiting for another participant. */

@@ -1,6 +1,6 @@
 /** The forms of statements that are specific to PostgreSQL. */
 import { type Connection, type Forms, NotApplied, type Settings } from 'labrys';
-import type { BallastTable } from '../sql-ballast.ts';
+import type { BallastTable } from '../../shared/sql/sql-ballast.ts';
 import {
   type Access,
   assignmentOf,
@@ -13,8 +13,8 @@ import {
   type Statement,
   subkeyOf,
   whereOf,
-} from '../sql-forms.ts';
-import { columnsOf, tableOf, type WorkloadTable } from '../sql-variations.ts';
+} from '../../shared/sql/sql-forms.ts';
+import { columnsOf, tableOf, type WorkloadTable } from '../../shared/sql/sql-variations.ts';
 import { conditionOf, enabledIndexes, possibleIndexes } from './indexes.ts';
 
 const OWN_FORMS = [

@@ -1,8 +1,8 @@
 /** Sets up the workload's table as the options in `variations.ts` and the enabled forms require. */
 import type { Node, Settings, SystemContext } from 'labrys';
-import { ballastStatements } from '../sql-ballast.ts';
-import type { Query } from '../sql-session.ts';
-import { columnsOf, type WorkloadTable } from '../sql-variations.ts';
+import { ballastStatements } from '../../shared/sql/sql-ballast.ts';
+import type { Query } from '../../shared/sql/sql-session.ts';
+import { columnsOf, type WorkloadTable } from '../../shared/sql/sql-variations.ts';
 import { SCHEMA } from './clients.ts';
 import { connectTo } from './connection.ts';
 import { ballastIn, majorVersionOf } from './forms.ts';

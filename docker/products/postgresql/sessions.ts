@@ -1,7 +1,7 @@
 import type { ClientBinding } from 'labrys';
-import { sessionsClient } from '../session-tokens.ts';
-import type { Query } from '../sql-session.ts';
-import { sqlTokenStore } from '../sql-tokens.ts';
+import { sessionsClient } from '../../shared/clients/session-tokens.ts';
+import type { Query } from '../../shared/sql/sql-session.ts';
+import { sqlTokenStore } from '../../shared/sql/sql-tokens.ts';
 import { connectTo } from './connection.ts';
 
 /**

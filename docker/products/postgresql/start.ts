@@ -1,8 +1,8 @@
 import type { Member, Recipe, Settings } from 'labrys';
-import { condaVersions } from '../conda-versions.ts';
-import { debianVersions } from '../debian-image.ts';
-import { runAs } from '../run-as.ts';
-import { CREATE_SCRATCH } from '../scratch-directory.ts';
+import { condaVersions } from '../../shared/install/conda-versions.ts';
+import { debianVersions } from '../../shared/install/debian-image.ts';
+import { runAs } from '../../shared/install/run-as.ts';
+import { CREATE_SCRATCH } from '../../shared/install/scratch-directory.ts';
 import { SUBSCRIBER } from './schema.ts';
 import { variedSettings } from './variations.ts';
 

@@ -3,8 +3,8 @@
  * its guarantees.
  */
 import type { Settings, SystemOption } from 'labrys';
-import { ballastOption } from '../ballast.ts';
-import { pausesOption } from '../sql-variations.ts';
+import { ballastOption } from '../../shared/stored-data/ballast.ts';
+import { pausesOption } from '../../shared/sql/sql-variations.ts';
 
 type ServerSettings = Readonly<Record<string, string>>;
 

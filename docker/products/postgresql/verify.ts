@@ -1,10 +1,10 @@
 /** Checks that every way of reading the workload's table gives the same result, and that its storage is intact. */
 import { type Node, type Random, type Settings, type SystemContext, Violation } from 'labrys';
-import { ignoreUnlessViolation } from '../ballast.ts';
-import { sendsRandomCommands } from '../random-commands.ts';
-import { checkBallast, expectedCountOf } from '../sql-ballast.ts';
-import type { Query, Session } from '../sql-session.ts';
-import { tableOf, type WorkloadTable } from '../sql-variations.ts';
+import { ignoreUnlessViolation } from '../../shared/stored-data/ballast.ts';
+import { sendsRandomCommands } from '../../shared/stored-data/random-commands.ts';
+import { checkBallast, expectedCountOf } from '../../shared/sql/sql-ballast.ts';
+import type { Query, Session } from '../../shared/sql/sql-session.ts';
+import { tableOf, type WorkloadTable } from '../../shared/sql/sql-variations.ts';
 import { connectTo } from './connection.ts';
 import { ballastIn, majorVersionOf } from './forms.ts';
 import { conditionOf, enabledIndexes, type KeyIndex } from './indexes.ts';

@@ -21,7 +21,7 @@ import {
   PositionGone,
   subscriberOn,
   watchClientOn,
-} from '../watch-client.ts';
+} from '../../shared/clients/watch-client.ts';
 import { WRITE_REGISTER } from './clients.ts';
 import { Database } from './database.ts';
 

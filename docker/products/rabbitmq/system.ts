@@ -1,7 +1,7 @@
 import { clientsOn, defineSystem, type Member, type Node } from 'labrys';
 import queue from 'labrys/workloads/queue';
-import { RESOURCE_FAILURES } from '../fail-stops.ts';
-import { debianVersions } from '../debian-image.ts';
+import { RESOURCE_FAILURES } from '../../shared/fail-stops.ts';
+import { debianVersions } from '../../shared/install/debian-image.ts';
 import { connectTo, Queues } from './connection.ts';
 import { known } from './known.ts';
 

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { members } from '../testing/members.ts';
+import { members } from '../../shared/testing/members.ts';
 import { nodesConf } from './layout.ts';
 
 interface Line {

@@ -3,8 +3,8 @@
  * replicas, the append-only file and a snapshot. No model of the commands is needed for that.
  */
 import { type AdminOperation, type Node, seeded, type SystemContext, type SystemOption } from 'labrys';
-import { sendsRandomCommands, wrongResult } from '../random-commands.ts';
-import { requireAgreement } from '../agreement.ts';
+import { sendsRandomCommands, wrongResult } from '../../shared/stored-data/random-commands.ts';
+import { requireAgreement } from '../../shared/stored-data/agreement.ts';
 import { connectTo, type RedisConnection, type Reply } from './connection.ts';
 import { randomSteps, type Step } from './write-commands.ts';
 

@@ -1,8 +1,8 @@
 import { type Leader, type SystemContext, defineSystem, type Node, type System } from 'labrys';
-import { RESOURCE_FAILURES } from '../fail-stops.ts';
-import type { CondaVersions } from '../conda-versions.ts';
-import { keyBallastOption } from '../key-ballast.ts';
-import { tokensOption } from '../session-tokens.ts';
+import { RESOURCE_FAILURES } from '../../shared/fail-stops.ts';
+import type { CondaVersions } from '../../shared/install/conda-versions.ts';
+import { keyBallastOption } from '../../shared/stored-data/key-ballast.ts';
+import { tokensOption } from '../../shared/clients/session-tokens.ts';
 import { redisClients } from './clients.ts';
 import { repairLog, replicationOptions, sentinelConfig, serverConfig } from './config.ts';
 import { sendOnce, serverVersion, type Reply } from './connection.ts';

@@ -1,5 +1,5 @@
 import type { Key } from 'knossos-js';
-import { sessionsClient } from '../session-tokens.ts';
+import { sessionsClient } from '../../shared/clients/session-tokens.ts';
 import type { Reply } from './connection.ts';
 import { ConnectionPool } from './connection-pool.ts';
 import { primaryOf } from './sentinel-store.ts';

@@ -1,8 +1,8 @@
 /** Stores filler keys in Redis or Valkey, runs maintenance commands, and compares the replicas with the primary. */
 import type { AdminOperation, Node, SystemContext } from 'labrys';
-import { namesOf, requireAgreement } from '../agreement.ts';
-import { eventually } from '../http-api.ts';
-import { absentKeysOf, KeyBallast } from '../key-ballast.ts';
+import { namesOf, requireAgreement } from '../../shared/stored-data/agreement.ts';
+import { eventually } from '../../shared/clients/http-api.ts';
+import { absentKeysOf, KeyBallast } from '../../shared/stored-data/key-ballast.ts';
 import { type Command, connectTo, type Reply, sendOnce } from './connection.ts';
 import { amidRandomCommands, checkRandomCommands } from './random-commands.ts';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Member, Settings } from '../../../harness/index.ts';
-import { members } from '../testing/members.ts';
+import { members } from '../../shared/testing/members.ts';
 import system from './system.ts';
 
 const all = members(3, system.ports);

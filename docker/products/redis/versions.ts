@@ -1,4 +1,4 @@
-import { debianVersions } from '../debian-image.ts';
+import { debianVersions } from '../../shared/install/debian-image.ts';
 
 /**
  * The versions and images for all systems that run Redis servers. Sentinel is part of the same program, so it needs no

@@ -1,9 +1,9 @@
 import { defineSystem, type Member, type Node, parseAddress, type Settings } from 'labrys';
-import { condaVersions } from '../conda-versions.ts';
+import { condaVersions } from '../../shared/install/conda-versions.ts';
 import { besideEtcd, ETCD_PORTS } from '../etcd/beside.ts';
-import { RESOURCE_FAILURES } from '../fail-stops.ts';
-import { askerOf, eventually, leadersAmong } from '../http-api.ts';
-import { S3, s3Clients, untilStored } from '../s3.ts';
+import { RESOURCE_FAILURES } from '../../shared/fail-stops.ts';
+import { askerOf, eventually, leadersAmong } from '../../shared/clients/http-api.ts';
+import { S3, s3Clients, untilStored } from '../../shared/clients/s3.ts';
 
 const SEAWEEDFS = { name: 'SeaweedFS', port: 's3', reason: /(?<=<Message>)[^<]*/ };
 

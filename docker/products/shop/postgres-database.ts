@@ -1,6 +1,6 @@
 import type { Database, Rows, Table } from '../../protocols/order-services/database.ts';
 import { connectTo } from '../postgresql/connection.ts';
-import type { Query, Session } from '../sql-session.ts';
+import type { Query, Session } from '../../shared/sql/sql-session.ts';
 
 /**
  * The schema of the one PostgreSQL table, which stores the logical tables of every service. The column `created`

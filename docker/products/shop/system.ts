@@ -2,7 +2,7 @@ import { defineSystem, type Member, type Node } from 'labrys';
 import orders from 'labrys/workloads/orders';
 import { kitClient, kitSystem } from 'labrys/kit/system';
 import orderServices from '../../protocols/order-services/system.ts';
-import { RESOURCE_FAILURES } from '../fail-stops.ts';
+import { RESOURCE_FAILURES } from '../../shared/fail-stops.ts';
 import postgresql from '../postgresql/system.ts';
 import { serverCommand, serverConfig } from '../redis/config.ts';
 import { sendOnce } from '../redis/connection.ts';

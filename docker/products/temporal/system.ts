@@ -1,7 +1,7 @@
 import { clientsOn, defineSystem, type Node, parseAddress } from 'labrys';
 import set from 'labrys/workloads/set';
-import { condaVersions } from '../conda-versions.ts';
-import { askerOf, HttpApi } from '../http-api.ts';
+import { condaVersions } from '../../shared/install/conda-versions.ts';
+import { askerOf, HttpApi } from '../../shared/clients/http-api.ts';
 
 const TEMPORAL = { name: 'Temporal', port: 'http' };
 const WORKFLOWS = '/api/v1/namespaces/default/workflows';

@@ -1,4 +1,4 @@
-import { debianVersions } from '../debian-image.ts';
+import { debianVersions } from '../../shared/install/debian-image.ts';
 import { sentinelSystem } from '../redis/sentinel-system.ts';
 
 export default sentinelSystem(

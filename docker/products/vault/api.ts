@@ -1,6 +1,6 @@
 import type { Connection } from 'labrys';
-import { type ApiRequest, HttpApi, type HttpProduct } from '../http-api.ts';
-import { singleKeyStore, type VersionedStore } from '../versioned-store.ts';
+import { type ApiRequest, HttpApi, type HttpProduct } from '../../shared/clients/http-api.ts';
+import { singleKeyStore, type VersionedStore } from '../../shared/clients/versioned-store.ts';
 
 /** The Vault token with which all clients authenticate. */
 export const TOKEN = 'labrys';

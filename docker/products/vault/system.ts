@@ -1,9 +1,9 @@
 import { clientsOn, defineSystem, type Member, type Node, type Settings, type SystemContext } from 'labrys';
 import set from 'labrys/workloads/set';
-import { OF_HASHICORP_RAFT } from '../fail-stops.ts';
-import { condaVersions } from '../conda-versions.ts';
-import { askerOf, eventually, leadersAmong } from '../http-api.ts';
-import { counterOn, registerOn } from '../versioned-store.ts';
+import { OF_HASHICORP_RAFT } from '../../shared/fail-stops.ts';
+import { condaVersions } from '../../shared/install/conda-versions.ts';
+import { askerOf, eventually, leadersAmong } from '../../shared/clients/http-api.ts';
+import { counterOn, registerOn } from '../../shared/clients/versioned-store.ts';
 import { Secrets, TOKEN, VAULT, vaultStore } from './api.ts';
 import { known } from './known.ts';
 

@@ -1,6 +1,6 @@
 import type * as Yjs from 'yjs';
-import { syncProtocol } from '../local-first/node.ts';
-import { covers, library, type Vector } from '../local-first/replica.ts';
+import { syncProtocol } from '../../shared/local-first/node.ts';
+import { covers, library, type Vector } from '../../shared/local-first/replica.ts';
 
 export default syncProtocol<Vector>(({ id, options, onEvent }) => {
   const Y = library('yjs') as typeof Yjs;

@@ -1,5 +1,5 @@
 import { type ChooseForm, type Connection, NotApplied } from 'labrys';
-import { beforeWrite } from '../versioned-store.ts';
+import { beforeWrite } from '../../shared/clients/versioned-store.ts';
 import { create, type NodeData, getAll, getChildren, getData, setData, sync } from './requests.ts';
 import { ZooKeeperError, Session } from './session.ts';
 

@@ -7,7 +7,7 @@ import {
   type SystemOption,
   Violation,
 } from 'labrys';
-import { PerCluster, sendsRandomCommands, wrongResult } from '../random-commands.ts';
+import { PerCluster, sendsRandomCommands, wrongResult } from '../../shared/stored-data/random-commands.ts';
 import { setData } from './requests.ts';
 import { ScratchTree } from './scratch-tree.ts';
 import { INCONSISTENT, Session } from './session.ts';

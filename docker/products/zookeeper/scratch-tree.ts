@@ -1,5 +1,5 @@
 import { type Random, seeded } from 'labrys';
-import { wrongResult } from '../random-commands.ts';
+import { wrongResult } from '../../shared/stored-data/random-commands.ts';
 import { type Reader, Writer } from './jute.ts';
 import {
   bodyOfAll,

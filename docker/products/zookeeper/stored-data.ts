@@ -1,8 +1,8 @@
 /** Stores filler znodes, and compares the trees of the servers. */
 import type { AdminOperation, Node, SystemContext } from 'labrys';
-import { checksumOf, namesOf, requireAgreement } from '../agreement.ts';
-import { rowsOf, slicesOf } from '../ballast.ts';
-import { KeyBallast } from '../key-ballast.ts';
+import { checksumOf, namesOf, requireAgreement } from '../../shared/stored-data/agreement.ts';
+import { rowsOf, slicesOf } from '../../shared/stored-data/ballast.ts';
+import { KeyBallast } from '../../shared/stored-data/key-ballast.ts';
 import { SESSION_TIMEOUT_MS } from './client.ts';
 import { changeScratchTree, checkScratchTrees } from './random-commands.ts';
 import { creation, deletion, getAll, getChildren, sync, transact, update } from './requests.ts';

@@ -1,5 +1,11 @@
 import type { Connection } from 'labrys';
-import { Arrivals, type Batch, type Cursor, differences, watchClientOn } from '../watch-client.ts';
+import {
+  Arrivals,
+  type Batch,
+  type Cursor,
+  differences,
+  watchClientOn,
+} from '../../shared/clients/watch-client.ts';
 import { SESSION_TIMEOUT_MS, ZooKeeperClient } from './client.ts';
 import { getChildren, getData, remove, restoreWatches } from './requests.ts';
 import { Session } from './session.ts';

@@ -13,7 +13,7 @@ import jobs from 'labrys/workloads/jobs';
 import listAppend from 'labrys/workloads/list-append';
 import queue from 'labrys/workloads/queue';
 import register from 'labrys/workloads/register';
-import { requireAgreement } from '../../../docker/products/agreement.ts';
+import { requireAgreement } from '../../../docker/shared/stored-data/agreement.ts';
 import { withWorkers } from '../../../workloads/testing/job-workers.ts';
 import protocol, { CHECKSUM, COMPACT } from './node.ts';
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { Node, Runtime } from '../../../../harness/index.ts';
-import { testFailover } from '../../testing/failover.ts';
+import { testFailover } from '../../../shared/testing/failover.ts';
 import { testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
-import { testWorkloads } from '../../testing/workloads.ts';
-import { testWatches } from '../../testing/watches.ts';
+import { testWorkloads } from '../../../shared/testing/workloads.ts';
+import { testWatches } from '../../../shared/testing/watches.ts';
 import system from '../system.ts';
 
 /**

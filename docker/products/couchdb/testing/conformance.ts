@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Runtime } from '../../../../harness/index.ts';
 import set from '../../../../workloads/set.ts';
-import { call } from '../../testing/single-key.ts';
+import { call } from '../../../shared/testing/single-key.ts';
 import { testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import system from '../system.ts';
 

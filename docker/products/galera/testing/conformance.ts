@@ -3,9 +3,9 @@ import { NotApplied, type Runtime } from '../../../../harness/index.ts';
 import bank from '../../../../workloads/bank.ts';
 import register from '../../../../workloads/register.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
-import { ownServer, queryOnce } from '../../mysql-session.ts';
-import { testForms } from '../../testing/forms.ts';
-import { testWorkloads } from '../../testing/workloads.ts';
+import { ownServer, queryOnce } from '../../../shared/mysql/mysql-session.ts';
+import { testForms } from '../../../shared/testing/forms.ts';
+import { testWorkloads } from '../../../shared/testing/workloads.ts';
 import { GALERA } from '../clients.ts';
 import system from '../system.ts';
 

@@ -3,7 +3,7 @@ import { NotApplied, type Runtime, type System } from '../../../../harness/index
 import { testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import { realTime } from '../../../../harness/support/time-real.ts';
 import sessions from '../../../../workloads/sessions.ts';
-import { inSession, newSession, testSessionTokens } from '../../testing/sessions.ts';
+import { inSession, newSession, testSessionTokens } from '../../../shared/testing/sessions.ts';
 
 /** Defines the tests for MySQL or MariaDB with asynchronous replication on the given runtime. */
 export function replicasConformance(system: System, runtime: Runtime): void {

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { NotApplied, type Runtime } from '../../../../harness/index.ts';
 import counter from '../../../../workloads/counter.ts';
-import { testForms } from '../../testing/forms.ts';
-import { call, expectRegister, expectSet } from '../../testing/single-key.ts';
+import { testForms } from '../../../shared/testing/forms.ts';
+import { call, expectRegister, expectSet } from '../../../shared/testing/single-key.ts';
 import { testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
-import { checkSamples, exerciseSamples } from '../../mysql-samples.ts';
-import { connectTo } from '../../mysql-session.ts';
+import { checkSamples, exerciseSamples } from '../../../shared/mysql/mysql-samples.ts';
+import { connectTo } from '../../../shared/mysql/mysql-session.ts';
 import { ADMIN } from '../clients.ts';
 import system from '../system.ts';
 

@@ -11,9 +11,9 @@ import uniqueIds from '../../../../workloads/unique-ids.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import { connectTo, hadNoReceiver, Stream, STREAM, withClient } from '../connection.ts';
 import { checkScratchStreams, createScratchStreams } from '../random-commands.ts';
-import { testForms } from '../../testing/forms.ts';
-import { testStoredData } from '../../testing/stored-data.ts';
-import { testWatches } from '../../testing/watches.ts';
+import { testForms } from '../../../shared/testing/forms.ts';
+import { testStoredData } from '../../../shared/testing/stored-data.ts';
+import { testWatches } from '../../../shared/testing/watches.ts';
 import system from '../system.ts';
 
 /** We test the NATS version in Debian bookworm, because the other tests use the same base image. */

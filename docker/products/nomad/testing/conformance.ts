@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Runtime } from '../../../../harness/index.ts';
 import lock from '../../../../workloads/lock.ts';
-import { call, expectRegister, expectSet } from '../../testing/single-key.ts';
+import { call, expectRegister, expectSet } from '../../../shared/testing/single-key.ts';
 import { testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
 import system from '../system.ts';
 

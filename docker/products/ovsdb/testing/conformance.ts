@@ -1,7 +1,7 @@
 import type { Runtime } from '../../../../harness/index.ts';
-import { testFailover } from '../../testing/failover.ts';
+import { testFailover } from '../../../shared/testing/failover.ts';
 import { testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
-import { testWorkloads } from '../../testing/workloads.ts';
+import { testWorkloads } from '../../../shared/testing/workloads.ts';
 import system from '../system.ts';
 
 /**

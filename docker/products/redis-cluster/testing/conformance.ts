@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import type { Runtime } from '../../../../harness/index.ts';
 import register from '../../../../workloads/register.ts';
-import { testForms } from '../../testing/forms.ts';
-import { testWorkloads } from '../../testing/workloads.ts';
+import { testForms } from '../../../shared/testing/forms.ts';
+import { testWorkloads } from '../../../shared/testing/workloads.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import system from '../system.ts';
 

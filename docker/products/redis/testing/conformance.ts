@@ -3,12 +3,12 @@ import type { Node, Runtime, System } from '../../../../harness/index.ts';
 import queue from '../../../../workloads/queue.ts';
 import register from '../../../../workloads/register.ts';
 import uniqueIds from '../../../../workloads/unique-ids.ts';
-import { testForms } from '../../testing/forms.ts';
-import { testStoredData } from '../../testing/stored-data.ts';
+import { testForms } from '../../../shared/testing/forms.ts';
+import { testStoredData } from '../../../shared/testing/stored-data.ts';
 import { sendOnce } from '../connection.ts';
 import { checkRandomCommands } from '../random-commands.ts';
-import { testSessionTokens } from '../../testing/sessions.ts';
-import { testWorkloads } from '../../testing/workloads.ts';
+import { testSessionTokens } from '../../../shared/testing/sessions.ts';
+import { testWorkloads } from '../../../shared/testing/workloads.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 
 /**

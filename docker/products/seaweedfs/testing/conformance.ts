@@ -1,6 +1,6 @@
 import { test } from 'vitest';
 import type { Runtime } from '../../../../harness/index.ts';
-import { expectRegister, expectSet } from '../../testing/single-key.ts';
+import { expectRegister, expectSet } from '../../../shared/testing/single-key.ts';
 import { testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
 import system from '../system.ts';
 

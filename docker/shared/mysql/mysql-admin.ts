@@ -1,13 +1,13 @@
 /** The maintenance commands that an administrator would run on a live MySQL or MariaDB database. */
 import { type AdminOperation, deadline, type Random, seeded, Violation } from 'labrys';
-import { ignoreUnlessViolation } from './ballast.ts';
+import { ignoreUnlessViolation } from '../stored-data/ballast.ts';
 import { exerciseSamples } from './mysql-samples.ts';
 import { checkTable, indexedColumnsOf } from './mysql-schema.ts';
 import { connectTo, type MysqlProduct } from './mysql-session.ts';
-import { sendsRandomCommands } from './random-commands.ts';
-import { amidBulkChanges } from './sql-ballast.ts';
-import { tablesInUse, type WorkloadTable } from './sql-variations.ts';
-import type { Row } from './sql-session.ts';
+import { sendsRandomCommands } from '../stored-data/random-commands.ts';
+import { amidBulkChanges } from '../sql/sql-ballast.ts';
+import { tablesInUse, type WorkloadTable } from '../sql/sql-variations.ts';
+import type { Row } from '../sql/sql-session.ts';
 
 type Ask = (sql: string) => Promise<readonly Row[]>;
 

@@ -6,6 +6,7 @@ import { entriesOf } from '../../harness/known-problem.ts';
 import { formsOf } from '../../harness/system.ts';
 
 const root = join(import.meta.dirname, '../..');
+const products = join(root, 'docker/products');
 const faults = new Set(
   globSync('nemesis/{,scenarios/}*.ts', { cwd: root }).map((path) => basename(path, '.ts')),
 ).add('leader change');
@@ -13,10 +14,10 @@ const faults = new Set(
 const isLink = (issue: string): boolean =>
   issue.startsWith('https://') || (issue !== '' && existsSync(join(root, issue.replace(/#.*/, ''))));
 
-test.each(globSync('*/system.ts', { cwd: import.meta.dirname }))(
+test.each(globSync('*/system.ts', { cwd: products }))(
   'the known problems of %s have a link, are narrow, and name only things that exist',
   async (path) => {
-    const { default: system } = (await import(join(import.meta.dirname, path))) as { default: System };
+    const { default: system } = (await import(join(products, path))) as { default: System };
     const workloads = system.clients.map(({ workload }) => workload);
     const options = Object.entries(system.options ?? {});
     const defaults = Object.fromEntries(options.map(([name, option]) => [name, option.default]));

@@ -11,8 +11,8 @@ import {
   type SqlDialect,
   type Statement,
   whereOf,
-} from './sql-forms.ts';
-import { columnsOf, tableOf, type WorkloadTable } from './sql-variations.ts';
+} from '../sql/sql-forms.ts';
+import { columnsOf, tableOf, type WorkloadTable } from '../sql/sql-variations.ts';
 
 /**
  * Maps the name of a form to a generated column, through whose index the form finds a row. InnoDB does not store a virtual

@@ -1,13 +1,13 @@
 /** Varies and checks the workload's table in MySQL and MariaDB. */
 import { type Node, type Settings, type SystemContext, type SystemOption, Violation } from 'labrys';
-import { namesOf, requireAgreement } from './agreement.ts';
-import { ballastOption } from './ballast.ts';
+import { namesOf, requireAgreement } from '../stored-data/agreement.ts';
+import { ballastOption } from '../stored-data/ballast.ts';
 import { GENERATED_COLUMNS } from './mysql-forms.ts';
 import { checkSamples, CREATE_PREDICTIONS, exerciseSamples } from './mysql-samples.ts';
-import { sendsRandomCommands } from './random-commands.ts';
-import { ballastStatements, checkBallast } from './sql-ballast.ts';
-import type { Query, Session } from './sql-session.ts';
-import { columnsOf, pausesOption, tableOf, type WorkloadTable } from './sql-variations.ts';
+import { sendsRandomCommands } from '../stored-data/random-commands.ts';
+import { ballastStatements, checkBallast } from '../sql/sql-ballast.ts';
+import type { Query, Session } from '../sql/sql-session.ts';
+import { columnsOf, pausesOption, tableOf, type WorkloadTable } from '../sql/sql-variations.ts';
 
 /** How long the final check changes sample tables, in ms. */
 const SAMPLES_MS = 2000;

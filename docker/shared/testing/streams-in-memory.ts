@@ -3,7 +3,7 @@ import type { Connection, System, Time } from '../../../harness/index.ts';
 import inMemory from '../../../harness/in-tests/testing/in-memory.ts';
 import { watchedLog } from '../../../workloads/testing/watched-log.ts';
 import type { WatchEvent } from '../../../workloads/watch.ts';
-import { subscriberOn, WAIT_MS, watchClientOn } from '../watch-client.ts';
+import { subscriberOn, WAIT_MS, watchClientOn } from '../clients/watch-client.ts';
 
 /**
  * The status interval of the seeded bug `confirms-on-arrival`, in nanoseconds. If a watcher has confirmed nothing for

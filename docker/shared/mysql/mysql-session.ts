@@ -8,7 +8,7 @@ import {
   parseAddress,
   type SystemContext,
 } from 'labrys';
-import { type Row, type Session, sessionOf, type SqlDatabase, untilAborted } from './sql-session.ts';
+import { type Row, type Session, sessionOf, type SqlDatabase, untilAborted } from '../sql/sql-session.ts';
 
 /**
  * The timeout for connecting, including the handshake. The kernel of a paused node accepts connections, but its server

@@ -1,8 +1,8 @@
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
-import { simulatedTrial } from '../../harness/kit/testing/simulated-trial.ts';
+import { simulatedTrial } from '../../../harness/kit/testing/simulated-trial.ts';
 
-const system = fileURLToPath(new URL('testing/streams-in-memory.ts', import.meta.url));
+const system = fileURLToPath(new URL('../testing/streams-in-memory.ts', import.meta.url));
 
 test.each([
   ['slot', undefined, []],

@@ -7,9 +7,9 @@
  */
 import { randomUUID } from 'node:crypto';
 import { type Random, seeded, type SystemContext } from 'labrys';
-import { wrongResult } from './random-commands.ts';
-import { checksumOf } from './agreement.ts';
-import type { Query, Row, Session } from './sql-session.ts';
+import { wrongResult } from '../stored-data/random-commands.ts';
+import { checksumOf } from '../stored-data/agreement.ts';
+import type { Query, Row, Session } from '../sql/sql-session.ts';
 
 export const CREATE_PREDICTIONS = 'CREATE TABLE predictions (name varchar(64) PRIMARY KEY, checksums text)';
 

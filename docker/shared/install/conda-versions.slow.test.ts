@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { commandPath } from 'labrys';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { runInstaller } from '../../harness/plan/install-version.ts';
+import { runInstaller } from '../../../harness/plan/install-version.ts';
 import { condaVersions } from './conda-versions.ts';
 
 const versions = condaVersions('toy', '1.12');

@@ -12,7 +12,7 @@ import {
   seeded,
   Violation,
 } from 'labrys';
-import { slicesOf } from './ballast.ts';
+import { slicesOf } from '../stored-data/ballast.ts';
 import { type BallastTable, changeSlice, countSlices } from './sql-ballast.ts';
 import type { Query, Row, SqlDatabase } from './sql-session.ts';
 import { columnsOf, type WorkloadTable } from './sql-variations.ts';

@@ -17,11 +17,11 @@ import {
   type SystemContext,
 } from 'labrys';
 import jobs, { type JobsOps, type JobsOptions } from 'labrys/workloads/jobs';
-import { RESOURCE_FAILURES } from './fail-stops.ts';
-import postgresql from './postgresql/system.ts';
-import { serverCommand, serverConfig } from './redis/config.ts';
-import { sendOnce } from './redis/connection.ts';
-import { versions } from './redis/versions.ts';
+import { RESOURCE_FAILURES } from '../fail-stops.ts';
+import postgresql from '../../products/postgresql/system.ts';
+import { serverCommand, serverConfig } from '../../products/redis/config.ts';
+import { sendOnce } from '../../products/redis/connection.ts';
+import { versions } from '../../products/redis/versions.ts';
 
 export { nodeProgram } from 'labrys/kit/system';
 

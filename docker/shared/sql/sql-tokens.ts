@@ -1,6 +1,6 @@
 import type { Key } from 'knossos-js';
 import { type Connection, type Node, NotApplied } from 'labrys';
-import type { TokenStore } from './session-tokens.ts';
+import type { TokenStore } from '../clients/session-tokens.ts';
 import type { Query, Session } from './sql-session.ts';
 
 /**

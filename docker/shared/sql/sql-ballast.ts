@@ -10,7 +10,7 @@ import {
   SLICE,
   slicesOf,
   strideOf,
-} from './ballast.ts';
+} from '../stored-data/ballast.ts';
 import type { Query, Row, Session } from './sql-session.ts';
 import { columnsOf, type WorkloadTable } from './sql-variations.ts';
 
