@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import type { AdminOperation, SystemContext, Node } from 'labrys';
 import { requestOnce, requestLines, encode } from './api.ts';
-import { amidRandomCommands } from './random-commands.ts';
+import { amidRandomCommands } from './random-commands/random-commands.ts';
 import { ballast } from './stored-data.ts';
 
 const COMPACTION_TIMEOUT_MS = 8000;

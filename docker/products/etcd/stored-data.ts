@@ -5,7 +5,7 @@ import type { Node, SystemContext } from 'labrys';
 import { checksumOf, namesOf, requireAgreement } from '../../shared/stored-data/agreement.ts';
 import { absentKeysOf, KeyBallast } from '../../shared/stored-data/key-ballast.ts';
 import { decode, encode, requestOnce } from './api.ts';
-import { checkScratchKeys } from './random-commands.ts';
+import { checkScratchKeys } from './random-commands/random-commands.ts';
 
 /** The timeout for a request that reads or writes many keys, in ms. */
 const BULK_MS = 5000;

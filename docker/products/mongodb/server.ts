@@ -10,7 +10,7 @@ import {
   usesImages,
 } from 'labrys';
 import { retriesOption } from '../../shared/clients/library-retries.ts';
-import { randomStatementsOption } from '../../shared/stored-data/random-commands.ts';
+import { randomCommandsOptionFor } from '../../shared/stored-data/random-commands.ts';
 import { pausesOption } from '../../shared/sql/sql-variations.ts';
 import { COLLECTIONS } from './clients.ts';
 import { CONFIG, filesOf, FOLDER } from './config.ts';
@@ -44,7 +44,7 @@ export const options = {
       ['set', 'counter', 'list-append'].includes(workload) ? ['snapshot', 'majority'] : [],
   },
   pauses: pausesOption,
-  'random-commands': randomStatementsOption(
+  'random-commands': randomCommandsOptionFor(
     'also send random commands to scratch collections with random indexes, and compare the results with those of collections without indexes',
   ),
   retries: retriesOption,

@@ -3,7 +3,7 @@ import { OF_MONGODB } from '../../shared/fail-stops.ts';
 import { clients, COLLECTIONS } from './clients.ts';
 import { commandOnce, DATABASE, type Document, helloOf, withClient, expectedErrors } from './connection.ts';
 import { forms } from './forms.ts';
-import { amidRandomCommands, startRandomCommands, verifyScratch } from './random-commands.ts';
+import { amidRandomCommands, startRandomCommands, verifyScratch } from './random-commands/random-commands.ts';
 import {
   hasTransactions,
   MAINTENANCE_TIMEOUT_MS,

@@ -6,7 +6,7 @@ import { SET } from './config.ts';
 import { commandOnce, type Hello, helloOf, expectedErrors } from './connection.ts';
 import { COLLECTION_OF, forms } from './forms.ts';
 import { membership } from './membership.ts';
-import { amidRandomCommands, startRandomCommands, verifyScratch } from './random-commands.ts';
+import { amidRandomCommands, startRandomCommands, verifyScratch } from './random-commands/random-commands.ts';
 import {
   compact,
   createCollections,

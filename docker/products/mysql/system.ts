@@ -1,6 +1,6 @@
 import { defineSystem, type Node, type SystemContext } from 'labrys';
 import { OF_MYSQL } from '../../shared/fail-stops.ts';
-import { randomStatementsOption } from '../../shared/stored-data/random-commands.ts';
+import { randomCommandsOptionFor } from '../../shared/stored-data/random-commands.ts';
 import { eventually, leadersAmong } from '../../shared/clients/http-api.ts';
 import { adminOf } from '../../shared/mysql/mysql-admin.ts';
 import { mysqlForms } from '../../shared/mysql/mysql-forms.ts';
@@ -63,8 +63,8 @@ export default defineSystem({
               ...(mode === 'multi-primary' ? [] : ['serializable']),
             ],
     },
-    'random-commands': randomStatementsOption(
-      'random statements change small tables with random definitions, which are compared with a model',
+    'random-commands': randomCommandsOptionFor(
+      'random commands change small tables with random definitions, which are compared with a model',
     ),
     version: versions.option,
     ...schemaOptions,

@@ -9,7 +9,7 @@ import { checksumOf, namesOf, requireAgreement } from '../../shared/stored-data/
 import { ignoreUnlessViolation } from '../../shared/stored-data/ballast.ts';
 import { type NatsClient, STREAM, withClient } from './connection.ts';
 import { jetStreamOf } from './monitoring.ts';
-import { changeScratchStreams, checkScratchStreams, getAll } from './random-commands.ts';
+import { changeScratchStreams, checkScratchStreams, getAll } from './random-commands/random-commands.ts';
 
 /** A batch has this many messages that stay, and as many that are purged. The two kinds alternate. */
 const BATCH = 200;

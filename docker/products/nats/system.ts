@@ -5,7 +5,7 @@ import { clients } from './clients.ts';
 import { connectTo, forms, STREAM } from './connection.ts';
 import { ask, jetStreamOf, REQUEST_TIMEOUT_MS } from './monitoring.ts';
 import { PEERS_FILE, peersOf } from './peers.ts';
-import { createScratchStreams, randomCommandsOption } from './random-commands.ts';
+import { createScratchStreams, randomCommandsOption } from './random-commands/random-commands.ts';
 import { startCommand } from './start.ts';
 import { admin, verify } from './stored-data.ts';
 import { isAtLeast215, requireSyncInterval } from './version.ts';

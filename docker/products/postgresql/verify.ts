@@ -8,9 +8,9 @@ import { tableOf, type WorkloadTable } from '../../shared/sql/sql-variations.ts'
 import { connectTo } from './connection.ts';
 import { ballastIn, majorVersionOf } from './forms.ts';
 import { conditionOf, enabledIndexes, type KeyIndex } from './indexes.ts';
-import { checkRaces } from './races.ts';
+import { checkRaces } from './random-commands/races.ts';
 import { hashOf, leavesOf, publishLate, SUBSCRIBER } from './schema.ts';
-import { checkSearches } from './searches.ts';
+import { checkSearches } from './random-commands/searches.ts';
 
 /** How long a standby may take to catch up at the end, in ms. */
 const CATCH_UP_MS = 10_000;

@@ -8,7 +8,7 @@ import { repairLog, replicationOptions, sentinelConfig, serverConfig } from './c
 import { sendOnce, serverVersion, type Reply } from './connection.ts';
 import { findPrimaries } from './find-primaries.ts';
 import { forms } from './forms.ts';
-import { randomCommandsOption } from './random-commands.ts';
+import { randomCommandsOption } from './random-commands/random-commands.ts';
 import { GET_PRIMARY, SERVICE, sentinelStore } from './sentinel-store.ts';
 import { offsetsClient } from './sessions.ts';
 import { admin, ballast, untilReplicated, verify } from './stored-data.ts';

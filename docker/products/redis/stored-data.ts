@@ -4,7 +4,7 @@ import { namesOf, requireAgreement } from '../../shared/stored-data/agreement.ts
 import { eventually } from '../../shared/clients/http-api.ts';
 import { absentKeysOf, KeyBallast } from '../../shared/stored-data/key-ballast.ts';
 import { type Command, connectTo, type Reply, sendOnce } from './connection.ts';
-import { amidRandomCommands, checkRandomCommands } from './random-commands.ts';
+import { amidRandomCommands, checkRandomCommands } from './random-commands/random-commands.ts';
 
 type Pair = readonly [key: string, value: string];
 

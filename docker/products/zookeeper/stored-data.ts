@@ -4,7 +4,7 @@ import { checksumOf, namesOf, requireAgreement } from '../../shared/stored-data/
 import { rowsOf, slicesOf } from '../../shared/stored-data/ballast.ts';
 import { KeyBallast } from '../../shared/stored-data/key-ballast.ts';
 import { SESSION_TIMEOUT_MS } from './client.ts';
-import { changeScratchTree, checkScratchTrees } from './random-commands.ts';
+import { changeScratchTree, checkScratchTrees } from './random-commands/random-commands.ts';
 import { creation, deletion, getAll, getChildren, sync, transact, update } from './requests.ts';
 import { Session } from './session.ts';
 

@@ -1,7 +1,7 @@
 /** The maintenance commands that an administrator would run on a live MySQL or MariaDB database. */
 import { type AdminOperation, deadline, type Random, seeded, Violation } from 'labrys';
 import { ignoreUnlessViolation } from '../stored-data/ballast.ts';
-import { exerciseSamples } from './mysql-samples.ts';
+import { changeScratchTables } from './random-commands/scratch-tables.ts';
 import { checkTable, indexedColumnsOf } from './mysql-schema.ts';
 import { connectTo, type MysqlProduct } from './mysql-session.ts';
 import { sendsRandomCommands } from '../stored-data/random-commands.ts';
@@ -14,8 +14,8 @@ type Ask = (sql: string) => Promise<readonly Row[]>;
 /** The time after the start of a command at which the check of its result is abandoned, in ms. */
 const CHECKED_MS = 15_000;
 
-/** How long sample tables are changed after each command, in ms. They must then survive the faults that follow. */
-const SAMPLES_MS = 1000;
+/** How long scratch tables are changed after each command, in ms. They must then survive the faults that follow. */
+const RANDOM_COMMANDS_MS = 1000;
 
 interface TableCommand {
   readonly about: string;
@@ -114,9 +114,10 @@ function onTables(product: MysqlProduct, { about, change }: TableCommand): Admin
         await checkTable(session, table, checked.signal).catch(ignoreUnlessViolation);
       }
       if (sendsRandomCommands(context.settings))
-        await exerciseSamples(other, session, SAMPLES_MS, { ...context, signal: checked.signal }).catch(
-          ignoreUnlessViolation,
-        );
+        await changeScratchTables(other, session, RANDOM_COMMANDS_MS, {
+          ...context,
+          signal: checked.signal,
+        }).catch(ignoreUnlessViolation);
       return effects.join('; ');
     },
   };

@@ -3,14 +3,18 @@ import { type Node, type Settings, type SystemContext, type SystemOption, Violat
 import { namesOf, requireAgreement } from '../stored-data/agreement.ts';
 import { ballastOption } from '../stored-data/ballast.ts';
 import { GENERATED_COLUMNS } from './mysql-forms.ts';
-import { checkSamples, CREATE_PREDICTIONS, exerciseSamples } from './mysql-samples.ts';
+import {
+  checkScratchTables,
+  CREATE_PREDICTIONS,
+  changeScratchTables,
+} from './random-commands/scratch-tables.ts';
 import { sendsRandomCommands } from '../stored-data/random-commands.ts';
 import { ballastStatements, checkBallast } from '../sql/sql-ballast.ts';
 import type { Query, Session } from '../sql/sql-session.ts';
 import { columnsOf, pausesOption, tableOf, type WorkloadTable } from '../sql/sql-variations.ts';
 
-/** How long the final check changes sample tables, in ms. */
-const SAMPLES_MS = 2000;
+/** How long the final check changes scratch tables, in ms. */
+const RANDOM_COMMANDS_MS = 2000;
 
 /** The options that a swarm varies. None of them should affect any guarantee. */
 export const schemaOptions: Readonly<Record<string, SystemOption>> = {
@@ -146,7 +150,7 @@ export async function checkTable(session: Session, table: WorkloadTable, signal:
 }
 
 /**
- * Returns a {@link System.verify} that checks the workload's table and the sample tables on every server, and compares
+ * Returns a {@link System.verify} that checks the workload's table and the scratch tables on every server, and compares
  * the servers.
  *
  * @param open opens a session at repeatable read, whose reads wait until the server has caught up
@@ -176,9 +180,14 @@ export const verifierOf =
       );
       const primary = servers.find((_, i) => flags[i]?.length === 0);
       if (primary === undefined) throw new Error('no server accepts writes');
-      await exerciseSamples(primary.session, await sessionWith(primary.node), SAMPLES_MS, context);
+      await changeScratchTables(
+        primary.session,
+        await sessionWith(primary.node),
+        RANDOM_COMMANDS_MS,
+        context,
+      );
       for (const { node, query } of servers)
-        for (const name of await checkSamples(await sessionWith(node), node.name, signal))
+        for (const name of await checkScratchTables(await sessionWith(node), node.name, signal))
           await checkIntegrity(query, name, node);
     }
     return `${table.name} on ${namesOf(nodes)}`;

@@ -21,11 +21,11 @@ export class PerCluster<T> extends WeakMap<Node, T> {
 
 /**
  * Returns the option for a SQL system or MongoDB. A swarm enables it unless the user asks for `list-append`. Such a swarm searches for
- * anomalies of transactions and ends at its first violation, and in old versions the random statements would fail first.
+ * anomalies of transactions and ends at its first violation, and in old versions the random commands would fail first.
  */
-export const randomStatementsOption = (about: string): SystemOption => ({
-  about: `samples: ${about}`,
+export const randomCommandsOptionFor = (about: string): SystemOption => ({
+  about: `on: ${about}`,
   default: 'none',
-  choices: ['none', 'samples'],
-  variations: (_, workload) => (workload === 'list-append' ? [] : ['samples']),
+  choices: ['none', 'on'],
+  variations: (_, workload) => (workload === 'list-append' ? [] : ['on']),
 });

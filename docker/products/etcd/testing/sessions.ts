@@ -9,7 +9,7 @@ import { testStoredData } from '../../../shared/testing/stored-data.ts';
 import { testWatches } from '../../../shared/testing/watches.ts';
 import { admin } from '../admin.ts';
 import { encode, requestOnce } from '../api.ts';
-import { checkScratchKeys, createScratchKeys } from '../random-commands.ts';
+import { checkScratchKeys, createScratchKeys } from '../random-commands/random-commands.ts';
 import system from '../system.ts';
 
 /** Defines the tests for the etcd clients that use a revision as their session token, and for the forms. */
@@ -38,7 +38,7 @@ export function etcdSessions(runtime: Runtime): void {
 
   test('random commands agree with their model, unless somebody else deletes the scratch keys', async () => {
     const plain = etcd.context();
-    const context = { ...plain, settings: { ...plain.settings, options: { 'random-commands': 'keys' } } };
+    const context = { ...plain, settings: { ...plain.settings, options: { 'random-commands': 'on' } } };
     await createScratchKeys(etcd.nodes, context);
     await admin['compact']?.run(etcd.node('n1'), context);
     await checkScratchKeys(etcd.nodes, context);

@@ -12,7 +12,7 @@ import { testSessionTokens } from '../../../shared/testing/sessions.ts';
 import { testWorkloads } from '../../../shared/testing/workloads.ts';
 import { testWatches } from '../../../shared/testing/watches.ts';
 import { withClient } from '../connection.ts';
-import { SCRATCH } from '../scratch-collection.ts';
+import { SCRATCH } from '../random-commands/scratch-collection.ts';
 import system from '../system.ts';
 import { traitsOf } from '../../../../harness/traits.ts';
 
@@ -71,7 +71,7 @@ export function mongodbConformance(runtime: Runtime, { thorough }: { readonly th
 
 /** Defines the tests of random commands, and of documents that clients find through a unique secondary index. */
 export function secondaryKey(runtime: Runtime): void {
-  const options = { 'key-field': 'key', transactions: 'majority', 'random-commands': 'samples' };
+  const options = { 'key-field': 'key', transactions: 'majority', 'random-commands': 'on' };
   const mongodb = testCluster(system, runtime, { size: 1, workload: 'counter', options });
 
   test('random commands have the right results, and a stray document is noticed', async () => {

@@ -4,7 +4,10 @@ import counter from '../../../../workloads/counter.ts';
 import { testForms } from '../../../shared/testing/forms.ts';
 import { call, expectRegister, expectSet } from '../../../shared/testing/single-key.ts';
 import { testCluster } from '../../../../harness/provision/testing/test-cluster.ts';
-import { checkSamples, exerciseSamples } from '../../../shared/mysql/mysql-samples.ts';
+import {
+  checkScratchTables,
+  changeScratchTables,
+} from '../../../shared/mysql/random-commands/scratch-tables.ts';
 import { connectTo } from '../../../shared/mysql/mysql-session.ts';
 import { ADMIN } from '../clients.ts';
 import system from '../system.ts';
@@ -23,7 +26,7 @@ export function mysqlConformance(runtime: Runtime): void {
   });
 
   test(
-    'sample tables reveal a snapshot that changes, and a row that is not in their model',
+    'scratch tables reveal a snapshot that changes, and a row that is not in their model',
     { timeout: 120_000 },
     async () => {
       const context = product.context();
@@ -36,10 +39,12 @@ export function mysqlConformance(runtime: Runtime): void {
           (one) => one.close(),
         );
       const [writer, reader] = [await open(), await open()];
-      await expect(exerciseSamples(writer, reader, 60_000, context)).rejects.toThrow('an old snapshot found');
-      const [name] = await checkSamples(reader, 'n1', signal);
+      await expect(changeScratchTables(writer, reader, 60_000, context)).rejects.toThrow(
+        'an old snapshot found',
+      );
+      const [name] = await checkScratchTables(reader, 'n1', signal);
       await writer.query(`INSERT INTO ${name} (id, amount) VALUES (-1, 0)`, [], signal);
-      await expect(checkSamples(reader, 'n1', signal)).rejects.toThrow(
+      await expect(checkScratchTables(reader, 'n1', signal)).rejects.toThrow(
         'does not have the values that were committed',
       );
     },

@@ -10,7 +10,7 @@ import register from '../../../../workloads/register.ts';
 import uniqueIds from '../../../../workloads/unique-ids.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import { connectTo, hadNoReceiver, Stream, STREAM, withClient } from '../connection.ts';
-import { checkScratchStreams, createScratchStreams } from '../random-commands.ts';
+import { checkScratchStreams, createScratchStreams } from '../random-commands/random-commands.ts';
 import { testForms } from '../../../shared/testing/forms.ts';
 import { testStoredData } from '../../../shared/testing/stored-data.ts';
 import { testWatches } from '../../../shared/testing/watches.ts';

@@ -11,8 +11,8 @@ import { inSession, newSession, testSessionTokens } from '../../../shared/testin
 import { testWorkloads } from '../../../shared/testing/workloads.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import { connectTo, type Isolation } from '../connection.ts';
-import { checkRaces } from '../races.ts';
-import { checkSearches } from '../searches.ts';
+import { checkRaces } from '../random-commands/races.ts';
+import { checkSearches } from '../random-commands/searches.ts';
 import system, { ask } from '../system.ts';
 
 /**

@@ -6,7 +6,7 @@ import uniqueIds from '../../../../workloads/unique-ids.ts';
 import { testForms } from '../../../shared/testing/forms.ts';
 import { testStoredData } from '../../../shared/testing/stored-data.ts';
 import { sendOnce } from '../connection.ts';
-import { checkRandomCommands } from '../random-commands.ts';
+import { checkRandomCommands } from '../random-commands/random-commands.ts';
 import { testSessionTokens } from '../../../shared/testing/sessions.ts';
 import { testWorkloads } from '../../../shared/testing/workloads.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
@@ -59,7 +59,7 @@ export function sentinelConformance(
     const { node: primary } = await redis.leader();
     const replica = redis.nodes.find(({ name }) => name !== primary) as Node;
     const { settings, time, signal } = redis.context();
-    const options = { 'random-commands': 'other-types' };
+    const options = { 'random-commands': 'on' };
     const check = () =>
       checkRandomCommands(redis.nodes, { time, signal, settings: { ...settings, options } });
     const inScratch = (node: Node, ...command: string[]) =>

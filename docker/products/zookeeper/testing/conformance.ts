@@ -10,7 +10,7 @@ import { testForms } from '../../../shared/testing/forms.ts';
 import { testStoredData } from '../../../shared/testing/stored-data.ts';
 import { testSessionTokens } from '../../../shared/testing/sessions.ts';
 import { testWatches } from '../../../shared/testing/watches.ts';
-import { checkScratchTrees, createScratchTrees } from '../random-commands.ts';
+import { checkScratchTrees, createScratchTrees } from '../random-commands/random-commands.ts';
 import { getChildren, setData } from '../requests.ts';
 import { Session } from '../session.ts';
 import system from '../system.ts';
@@ -44,7 +44,7 @@ export function zookeeperConformance(runtime: Runtime, { thorough }: { readonly 
 
   test('random commands agree with their model, unless somebody else changes the scratch znodes', async () => {
     const plain = zookeeper.context();
-    const context = { ...plain, settings: { ...plain.settings, options: { 'random-commands': 'znodes' } } };
+    const context = { ...plain, settings: { ...plain.settings, options: { 'random-commands': 'on' } } };
     await createScratchTrees(zookeeper.nodes, context);
     await checkScratchTrees(zookeeper.nodes, context);
     const session = await Session.open(zookeeper.node('n1').address('client'), 10_000);

@@ -3,19 +3,18 @@
  * replicas, the append-only file and a snapshot. No model of the commands is needed for that.
  */
 import { type AdminOperation, type Node, seeded, type SystemContext, type SystemOption } from 'labrys';
-import { sendsRandomCommands, wrongResult } from '../../shared/stored-data/random-commands.ts';
-import { requireAgreement } from '../../shared/stored-data/agreement.ts';
-import { connectTo, type RedisConnection, type Reply } from './connection.ts';
+import { sendsRandomCommands, wrongResult } from '../../../shared/stored-data/random-commands.ts';
+import { requireAgreement } from '../../../shared/stored-data/agreement.ts';
+import { connectTo, type RedisConnection, type Reply } from '../connection.ts';
 import { randomSteps, type Step } from './write-commands.ts';
 
 export const randomCommandsOption: SystemOption = {
   about:
-    'the types of scratch keys that receive random write commands, after which the replicas and files must agree',
+    'on: send random commands to scratch keys of all types except streams, after which the replicas and files must agree; streams: do that with streams',
   default: 'none',
-  choices: ['none', 'streams', 'other-types'],
+  choices: ['none', 'on', 'streams'],
   // Version 6 was not stable under these commands.
-  variations: ({ version = '' }) =>
-    /^[1-6]\b/.test(version) ? [] : ['other-types', 'other-types', 'streams'],
+  variations: ({ version = '' }) => (/^[1-6]\b/.test(version) ? [] : ['on', 'on', 'streams']),
 };
 
 /** The final check has its own databases, so that a late command from the time of the faults cannot disturb it. */

@@ -1,6 +1,6 @@
 import { type Random, seeded } from 'labrys';
-import { wrongResult } from '../../shared/stored-data/random-commands.ts';
-import { type Reader, Writer } from './jute.ts';
+import { wrongResult } from '../../../shared/stored-data/random-commands.ts';
+import { type Reader, Writer } from '../jute.ts';
 import {
   bodyOfAll,
   create,
@@ -13,8 +13,8 @@ import {
   type Request,
   update,
   versionCheck,
-} from './requests.ts';
-import { CLOSE, REJECTIONS, type Session, ZooKeeperError } from './session.ts';
+} from '../requests.ts';
+import { CLOSE, REJECTIONS, type Session, ZooKeeperError } from '../session.ts';
 
 const GET_ACL = 6;
 const SET_ACL = 7;

@@ -1,18 +1,18 @@
 /** Removes messages from scratch streams in many ways, and requires every way of reading them to agree with a model. */
 import { type Node, type Random, seeded, type SystemContext, type SystemOption } from 'labrys';
-import { PerCluster, wrongResult } from '../../shared/stored-data/random-commands.ts';
-import { checksumOf } from '../../shared/stored-data/agreement.ts';
-import { eventually } from '../../shared/clients/http-api.ts';
-import { type NatsClient, withClient, type ConsumerConfig, type StoredMsg } from './connection.ts';
-import { jetStreamOf } from './monitoring.ts';
+import { PerCluster, wrongResult } from '../../../shared/stored-data/random-commands.ts';
+import { checksumOf } from '../../../shared/stored-data/agreement.ts';
+import { eventually } from '../../../shared/clients/http-api.ts';
+import { type NatsClient, withClient, type ConsumerConfig, type StoredMsg } from '../connection.ts';
+import { jetStreamOf } from '../monitoring.ts';
 import { matches, type Message, ScratchStream } from './scratch-stream.ts';
 
 export const randomCommandsOption: SystemOption = {
   about:
-    'the retention policy of scratch streams that receive random commands, and are then read in every way',
+    'on: send random commands to scratch streams, and then read them in every way; workqueue, interest: use that retention policy instead of limits',
   default: 'none',
-  choices: ['none', 'limits', 'workqueue', 'interest'],
-  variations: ['limits', 'limits', 'limits', 'workqueue', 'interest', 'none'],
+  choices: ['none', 'on', 'workqueue', 'interest'],
+  variations: ['on', 'on', 'on', 'workqueue', 'interest', 'none'],
 };
 
 /** How long the final check sends new commands, in ns. */
@@ -29,9 +29,10 @@ export async function createScratchStreams(
   replicas: number,
   context: SystemContext,
 ): Promise<void> {
-  const { 'random-commands': retention = 'none', compression } = context.settings.options;
+  const { 'random-commands': choice = 'none', compression } = context.settings.options;
   const streams = scratches.setFor(nodes, []);
-  if (retention === 'none') return;
+  if (choice === 'none') return;
+  const retention = choice === 'on' ? 'limits' : choice;
   const create = async (perSubject: number): Promise<void> => {
     const stream = new ScratchStream(retention as ScratchStream['retention'], seeded(context.time.now()));
     streams.push(stream);

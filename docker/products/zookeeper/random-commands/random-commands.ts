@@ -7,16 +7,16 @@ import {
   type SystemOption,
   Violation,
 } from 'labrys';
-import { PerCluster, sendsRandomCommands, wrongResult } from '../../shared/stored-data/random-commands.ts';
-import { setData } from './requests.ts';
+import { PerCluster, sendsRandomCommands, wrongResult } from '../../../shared/stored-data/random-commands.ts';
+import { setData } from '../requests.ts';
 import { ScratchTree } from './scratch-tree.ts';
-import { INCONSISTENT, Session } from './session.ts';
+import { INCONSISTENT, Session } from '../session.ts';
 
 export const randomCommandsOption: SystemOption = {
-  about: 'znodes: send random commands for scratch znodes, and compare the results with a model',
+  about: 'on: send random commands for scratch znodes, and compare the results with a model',
   default: 'none',
-  choices: ['none', 'znodes'],
-  variations: ['znodes'],
+  choices: ['none', 'on'],
+  variations: ['on'],
 };
 
 /** How long the final check begins new sessions with commands, in ns. */
@@ -45,7 +45,7 @@ async function visit(node: Node, changes: number, context: SystemContext): Promi
     await tree.endSession(session, signal);
     trees.push(tree);
   } catch (error) {
-    // A visit without changes leaves the model certain, so the next attempt must check the same tree.
+    // If no change was sent, the model of the tree is still right, so the next attempt can check the same tree.
     if (changes === 0) trees.push(tree);
     if (!(error instanceof Violation) || error.message === INCONSISTENT) throw error;
     // Znodes may be missing because the session has expired or the server is shutting down. This write then fails.

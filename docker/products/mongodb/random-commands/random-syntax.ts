@@ -4,7 +4,7 @@
  * `x` holds anything, and `u` is reserved for unique indexes.
  */
 import type { Random } from 'labrys';
-import type { Document } from './connection.ts';
+import type { Document } from '../connection.ts';
 
 export const IGNORE_CASE = { locale: 'en', strength: 2 };
 export const IDS = 60;

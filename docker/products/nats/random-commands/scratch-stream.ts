@@ -7,7 +7,7 @@ import {
   type ConsumerConfig,
   type RetentionPolicy,
   type StreamConfig,
-} from './connection.ts';
+} from '../connection.ts';
 
 export interface Message {
   readonly seq: number;

@@ -1,5 +1,5 @@
 /**
- * Changes the rows and the definition of a small table at random, and compares the table with a model. Such a sample table
+ * Changes the rows and the definition of a small table at random, and compares the table with a model. Such a scratch table
  * has features that the workloads' tables lack, such as a second unique key, a foreign key, nulls and large values.
  *
  * Faults cannot make the model wrong, because only one session ever writes to a table, and it stops at the first
@@ -7,22 +7,22 @@
  */
 import { randomUUID } from 'node:crypto';
 import { type Random, seeded, type SystemContext } from 'labrys';
-import { wrongResult } from '../stored-data/random-commands.ts';
-import { checksumOf } from '../stored-data/agreement.ts';
-import type { Query, Row, Session } from '../sql/sql-session.ts';
+import { wrongResult } from '../../stored-data/random-commands.ts';
+import { checksumOf } from '../../stored-data/agreement.ts';
+import type { Query, Row, Session } from '../../sql/sql-session.ts';
 
 export const CREATE_PREDICTIONS = 'CREATE TABLE predictions (name varchar(64) PRIMARY KEY, checksums text)';
 
 type Value = number | string | null;
-type Sample = Readonly<{
+type ScratchRow = Readonly<{
   id: number;
   code: number | null;
   owner: number | null;
   amount: number;
   [column: string]: Value;
 }>;
-type Rows = readonly Sample[];
-type Condition = readonly [sql: string, holds: (row: Sample) => boolean];
+type Rows = readonly ScratchRow[];
+type Condition = readonly [sql: string, holds: (row: ScratchRow) => boolean];
 
 /** The number of different ids and codes in new rows. It is small, so that keys collide. */
 const KEYS = 60;
@@ -50,8 +50,8 @@ const valuesOf = (rows: readonly Row[], column: string): readonly unknown[] =>
 const checksumsOf = (rows: readonly Row[]): Record<string, string> =>
   Object.fromEntries(Object.keys(rows[0] ?? { id: 0 }).map((one) => [one, checksumOf(valuesOf(rows, one))]));
 
-class SampleTable {
-  readonly #name = `sample_${randomUUID().slice(0, 8)}`;
+class ScratchTable {
+  readonly #name = `scratch_${randomUUID().slice(0, 8)}`;
   readonly #random: Random;
   /** A partitioned table can have neither a foreign key nor a second unique key. */
   readonly #onDelete: 'CASCADE' | 'SET NULL' | undefined;
@@ -166,7 +166,7 @@ class SampleTable {
   #drop(column: string): string {
     this.#added.delete(column);
     this.#rows = this.#rows.map(
-      (row) => Object.fromEntries(Object.entries(row).filter(([one]) => one !== column)) as Sample,
+      (row) => Object.fromEntries(Object.entries(row).filter(([one]) => one !== column)) as ScratchRow,
     );
     return `DROP ${column}`;
   }
@@ -257,7 +257,7 @@ class SampleTable {
     }
     const [column, value] = random.pick(Object.entries(this.#values()));
     const [tag, shift] = [random.below(10), 1 + Math.max(...rows.map(({ id }) => id))];
-    const [set, changesOf] = random.pick<readonly [string, (row: Sample) => Record<string, Value>]>([
+    const [set, changesOf] = random.pick<readonly [string, (row: ScratchRow) => Record<string, Value>]>([
       [`${column} = ${literal(value)}`, () => ({ [column]: value })],
       [`${column} = ${literal(value)}`, () => ({ [column]: value })],
       ['amount = amount + 1', ({ amount }) => ({ amount: amount + 1 })],
@@ -275,7 +275,11 @@ class SampleTable {
     const tuples: string[] = [];
     let [rows, columns, collides] = [before, '', false];
     for (let left = 1 + random.below(8); left > 0; left--) {
-      const given = { id: random.below(KEYS), code: this.#valueOf('int', KEYS), ...this.#values() } as Sample;
+      const given = {
+        id: random.below(KEYS),
+        code: this.#valueOf('int', KEYS),
+        ...this.#values(),
+      } as ScratchRow;
       const rivals = rows.filter(
         ({ id, code }) => id === given.id || (!this.#isPartitioned && code !== null && code === given.code),
       );
@@ -347,11 +351,11 @@ const isDuplicate = (sent: Promise<unknown>): Promise<boolean> =>
   );
 
 /**
- * Creates and changes sample tables for about `ms`, and throws a `Violation` if one differs from its model.
+ * Creates and changes scratch tables for about `ms`, and throws a `Violation` if one differs from its model.
  *
  * @param reader a session at repeatable read with the same server as `writer`
  */
-export async function exerciseSamples(
+export async function changeScratchTables(
   writer: Session,
   reader: Session,
   ms: number,
@@ -361,7 +365,7 @@ export async function exerciseSamples(
   const query: Query = (sql) => reader.query(sql, [], signal);
   for (const end = time.now() + ms * 1e6; time.now() < end;) {
     // A group with several primaries rejects cascading foreign keys.
-    const table = new SampleTable(random, settings.options['mode'] !== 'multi-primary');
+    const table = new ScratchTable(random, settings.options['mode'] !== 'multi-primary');
     const write = () => table.write(writer, signal);
     await table.create(query);
     for (let left = ALTERATIONS; ; left--) {
@@ -373,11 +377,11 @@ export async function exerciseSamples(
 }
 
 /**
- * Compares each sample table with the checksums that its last transaction stored, and returns the names of the tables.
+ * Compares each scratch table with the checksums that its last transaction stored, and returns the names of the tables.
  *
  * @param session a session at repeatable read
  */
-export const checkSamples = (
+export const checkScratchTables = (
   session: Session,
   server: string,
   signal: AbortSignal,

@@ -5,7 +5,7 @@
  * The options that cause the known problems in the README are left out.
  */
 import type { Random, Settings } from 'labrys';
-import type { Command } from './connection.ts';
+import type { Command } from '../connection.ts';
 
 const WORDS: Readonly<Record<string, string>> = {
   key: '(a|a|a|b|b|c)',

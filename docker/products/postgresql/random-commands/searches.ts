@@ -4,9 +4,9 @@
  */
 import { randomUUID } from 'node:crypto';
 import { type Random, seeded, type SystemContext } from 'labrys';
-import { wrongResult } from '../../shared/stored-data/random-commands.ts';
-import type { Session } from '../../shared/sql/sql-session.ts';
-import { majorVersionOf } from './forms.ts';
+import { wrongResult } from '../../../shared/stored-data/random-commands.ts';
+import type { Session } from '../../../shared/sql/sql-session.ts';
+import { majorVersionOf } from '../forms.ts';
 
 const [CHANGES_PER_TABLE, SEARCHES_PER_CHANGE, VALUES] = [10, 6, 30];
 

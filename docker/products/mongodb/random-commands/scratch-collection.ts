@@ -4,8 +4,8 @@
  * may differ, so the caller must not compare them again.
  */
 import { type Random, seeded } from 'labrys';
-import { wrongResult } from '../../shared/stored-data/random-commands.ts';
-import type { ClientSession, Db, Document, MongoClient, Timestamp } from './connection.ts';
+import { wrongResult } from '../../../shared/stored-data/random-commands.ts';
+import type { ClientSession, Db, Document, MongoClient, Timestamp } from '../connection.ts';
 import { IDS, IGNORE_CASE, Syntax } from './random-syntax.ts';
 
 /** The database is separate, so that its locks do not block the workload, and `move-primary` does not move it. */

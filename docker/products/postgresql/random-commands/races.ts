@@ -5,9 +5,9 @@
  */
 import { randomUUID } from 'node:crypto';
 import { type Random, seeded, type SystemContext } from 'labrys';
-import { wrongResult } from '../../shared/stored-data/random-commands.ts';
-import type { Query, Row, Session } from '../../shared/sql/sql-session.ts';
-import { majorVersionOf } from './forms.ts';
+import { wrongResult } from '../../../shared/stored-data/random-commands.ts';
+import type { Query, Row, Session } from '../../../shared/sql/sql-session.ts';
+import { majorVersionOf } from '../forms.ts';
 
 /** The ids of the rows. `amount` is initially the same as the id. */
 const IDS = [1, 2, 3, 4, 5, 6];

@@ -1,5 +1,5 @@
 import { type Random, seeded } from 'labrys';
-import { wrongResult } from '../../shared/stored-data/random-commands.ts';
+import { wrongResult } from '../../../shared/stored-data/random-commands.ts';
 import { type Entry, type Keys, Model, type Operation, type Range, type Txn } from './model.ts';
 import { RandomRequests } from './random-requests.ts';
 

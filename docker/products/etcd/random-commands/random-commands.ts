@@ -8,19 +8,19 @@ import {
   type SystemOption,
   Violation,
 } from 'labrys';
-import { ignoreUnlessViolation } from '../../shared/stored-data/ballast.ts';
-import { PerCluster, sendsRandomCommands, wrongResult } from '../../shared/stored-data/random-commands.ts';
-import { connectTo, decode, encode } from './api.ts';
+import { ignoreUnlessViolation } from '../../../shared/stored-data/ballast.ts';
+import { PerCluster, sendsRandomCommands, wrongResult } from '../../../shared/stored-data/random-commands.ts';
+import { connectTo, decode, encode } from '../api.ts';
 import type { Event, Watch } from './model.ts';
 import { ignoring, type Link, type Reply, requireSame, ScratchKeys } from './scratch-keys.ts';
 
 export const randomCommandsOption: SystemOption = {
   about:
-    'keys: send random requests for scratch keys, leases and watches, and compare the responses with a model',
+    'on: send random commands for scratch keys, leases and watches, and compare the responses with a model',
   default: 'none',
-  choices: ['none', 'keys'],
+  choices: ['none', 'on'],
   // The bugs that these workloads find depend on which write is the last before a compaction or a crash.
-  variations: (_, workload) => (/^(watch|set)/.test(workload ?? '') ? [] : ['keys']),
+  variations: (_, workload) => (/^(watch|set)/.test(workload ?? '') ? [] : ['on']),
 };
 
 /** How long the final check begins new rounds of requests, in ns. */

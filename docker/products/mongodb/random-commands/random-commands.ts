@@ -3,13 +3,13 @@
  * abandoned, so a command with an unknown outcome cannot affect a later comparison.
  */
 import { type AdminOperation, type Node, seeded, type SystemContext } from 'labrys';
-import { checksumOf, requireAgreement } from '../../shared/stored-data/agreement.ts';
-import { ignoreUnlessViolation } from '../../shared/stored-data/ballast.ts';
-import { PerCluster, sendsRandomCommands } from '../../shared/stored-data/random-commands.ts';
-import { type Db, type Document, helloOf, withClient } from './connection.ts';
+import { checksumOf, requireAgreement } from '../../../shared/stored-data/agreement.ts';
+import { ignoreUnlessViolation } from '../../../shared/stored-data/ballast.ts';
+import { PerCluster, sendsRandomCommands } from '../../../shared/stored-data/random-commands.ts';
+import { type Db, type Document, helloOf, withClient } from '../connection.ts';
 import { read, SCRATCH, ScratchCollection } from './scratch-collection.ts';
-import { MAINTENANCE_TIMEOUT_MS, version } from './server.ts';
-import { validate } from './stored-data.ts';
+import { MAINTENANCE_TIMEOUT_MS, version } from '../server.ts';
+import { validate } from '../stored-data.ts';
 
 /** A round takes about half a second of processor time. */
 const MAX_ROUNDS = 2;
