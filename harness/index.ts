@@ -8,7 +8,6 @@ export type {
   ClusterMember,
   Failpoints,
   Leader,
-  LoggedEvent,
   MemberRole,
   Membership,
   MembershipContext,

@@ -13,6 +13,7 @@ export const PRODUCTS: Readonly<Record<string, readonly string[]>> = {
     'garage',
     'memcached',
     'mongodb',
+    'mongodb-sharded',
     'ovsdb',
     'redis',
     'redis-cluster',

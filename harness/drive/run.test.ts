@@ -151,13 +151,13 @@ test.each<readonly [Tolerating, string, readonly string[]]>([
     ['messages', 'syncs'],
   ],
   [
-    { system: { intolerantOf: ['cut', 'clock'], monotonicLeases: true } },
+    { system: { intolerantOf: ['cut', 'clock'], tolerates: ['wall clock'] } },
     'shape, pause, disk, stop, connections',
     ['syncs'],
   ],
   [{ workload: { intolerantOf: ['pause', 'clock'] } }, 'cut, shape, disk, stop, connections', ['messages']],
   [
-    { workload: { intolerantOf: ['shape', 'clock'] }, system: { monotonicLeases: true } },
+    { workload: { intolerantOf: ['shape', 'clock'] }, system: { tolerates: ['wall clock'] } },
     'cut, pause, disk, stop, connections, wall clock',
     ['syncs'],
   ],

@@ -78,7 +78,8 @@ function toleratedIn({
   const tolerated = (['cut', 'shape', 'pause', 'clock', ...ofPrograms] as const).filter(
     (need) => !ofSystem.includes(need) && !intolerantOf.includes(need),
   );
-  const hasWallClock = tolerated.includes('clock') || (system.monotonicLeases && !ofSystem.includes('clock'));
+  const hasWallClock =
+    tolerated.includes('clock') || (system.tolerates?.includes('wall clock') && !ofSystem.includes('clock'));
   return new Set(hasWallClock ? [...tolerated, 'wall clock'] : tolerated);
 }
 

@@ -60,7 +60,9 @@ export function findingsOf(
           ),
         ]
       : []),
-    ...(requires.mayForget ? [] : [...finalFindings(statistics).map(basic), ...leftOutFindings(statistics)]),
+    ...(requires.limits?.evictions
+      ? []
+      : [...finalFindings(statistics).map(basic), ...leftOutFindings(statistics)]),
     ...(plan.faults.length > 0 ? faultFindings(plan, statistics) : []),
     ...statistics.sometimes.map(({ what, seen, reason, hint, isBadNews }) => ({
       what,

@@ -2,7 +2,6 @@ import { readFileSync } from 'node:fs';
 import { checkTrace, type Specification, type TraceEvent, type Verdict } from 'knossos-js';
 import { UsageError } from '../errors.ts';
 import type { Plan } from '../record/plan.ts';
-import type { LoggedEvent } from '../system.ts';
 
 /** The memory limit for checking a trace. The search runs in the current thread, and must not exhaust its heap. */
 const MAX_BYTES = 2 ** 29;
@@ -48,6 +47,15 @@ function readTrace(path: string): TraceEvent[] {
       hint: 'Each line should look like {"node":"n1","action":"Vote","term":3}.',
     });
   });
+}
+
+/**
+ * An event in a node's log, which consists of an action of a specification and its parameters. It may also have
+ * a `key`, and a `time` in milliseconds.
+ */
+interface LoggedEvent {
+  readonly action: string;
+  readonly [parameter: string]: unknown;
 }
 
 /**

@@ -405,7 +405,7 @@ test('a key that no operation could use in the end leaves the verdict undecided'
   });
   const unconnected = [phase('main', 0), ...load(), phase('final', end), phase('end', 2 * end)];
   expect((await judged(unconnected)).reason).toBe('no operation succeeded after all faults were healed');
-  const cache = { requires: { ...plan.requires, mayForget: true } };
+  const cache = { requires: { ...plan.requires, limits: { evictions: 'any' as const } } };
   expect((await judged(final('fail'), cache)).verdict).toBe('pass');
   // Each key is read three times, which matches what the workload `register` does on a three-node cluster.
   const thrice = ['new1', 'new2'].flatMap((key) => tries(key, 'fail').slice(0, 6));

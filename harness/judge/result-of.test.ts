@@ -239,7 +239,11 @@ table('the end of a run', [
   ],
   [
     'a key of a cache did not answer',
-    { annotations: phases('main', 'final', 'end'), more: finalReads('fail'), requires: { mayForget: true } },
+    {
+      annotations: phases('main', 'final', 'end'),
+      more: finalReads('fail'),
+      requires: { limits: { evictions: 'any' } },
+    },
     'pass',
   ],
 ]);

@@ -139,14 +139,20 @@ test.each<readonly [string, NonNullable<SmallRun['faults']>[number], number | un
   ['is never healed', { ...hit({ leaves: 'restarted' }), to: undefined }, undefined],
 ])('a workload learns when nodes were certainly killed by a fault that %s', (_, fault, after) => {
   const { history, annotations } = historyOfSmallRun({ faults: [fault] });
-  const sizeWith = (mayForget?: true): unknown => {
+  const sizeWith = (evictions?: 'any'): unknown => {
     let given: unknown;
     const asking: typeof workload = { ...workload, sometimes: (__, run) => ((given = run), {}) };
-    statistics(history, annotations, asking, {}, { ...size, requires: { ...size.requires, mayForget } });
+    statistics(
+      history,
+      annotations,
+      asking,
+      {},
+      { ...size, requires: { ...size.requires, limits: { evictions } } },
+    );
     return given;
   };
   const kills = after === undefined ? [] : [[1e9, after * 1e9, ['n1']]];
-  expect([sizeWith(), sizeWith(true)]).toEqual([
+  expect([sizeWith(), sizeWith('any')]).toEqual([
     { nodes: 3, clients: 5, kills },
     { nodes: 3, clients: 5, kills: [] },
   ]);

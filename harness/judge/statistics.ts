@@ -205,7 +205,7 @@ export function requiredEvents<Options>(
   annotations: readonly Annotation[],
   faults: readonly RecordedFault[],
 ): Readonly<Record<string, RequiredEvent<Operations>>> {
-  const size = { nodes: nodes.length, clients, kills: requires.mayForget ? [] : killsOf(faults) };
+  const size = { nodes: nodes.length, clients, kills: requires.limits?.evictions ? [] : killsOf(faults) };
   // A workload can have an option that is named after an operation, and sets how often it is invoked. If the client
   // does not implement the operation, set that option to 0, so that the workload does not require the operation's
   // effects to be seen.

@@ -54,7 +54,7 @@ export interface KitSystem<M extends Messages, Ops extends Messages> {
   readonly promises?: NonNullable<System['promises']>;
   readonly swarmWorkloads?: NonNullable<System['swarmWorkloads']>;
   readonly intolerantOf?: NonNullable<System['intolerantOf']>;
-  readonly monotonicLeases?: true;
+  readonly tolerates?: System['tolerates'];
   /** The failures under which a majority keeps serving. See {@link System.progress}. */
   readonly progress?: System['progress'];
   readonly limits?: NonNullable<System['limits']>;
@@ -153,7 +153,7 @@ export function kitSystem<M extends Messages, Ops extends Messages>(kit: KitSyst
     promises: kit.promises,
     swarmWorkloads: kit.swarmWorkloads,
     intolerantOf: kit.intolerantOf,
-    ...(kit.monotonicLeases && { monotonicLeases: true }),
+    tolerates: kit.tolerates,
     progress: kit.progress,
     limits: kit.limits,
     expectedErrors: kit.expectedErrors,

@@ -56,7 +56,7 @@ test.each<readonly [Given, object]>([
   [{ options: { evidence: 'basic' } }, { evidence: 'basic' }],
   [{ options: { availability: 'total' }, hasFaults: false }, { availability: 1 }],
   [{ options: { availability: 0.9 }, hasFaults: false }, { availability: 0.9 }],
-  [{ system: { mayForget: true } }, { mayForget: true, limits: { isolatedWrites: 'any' } }],
+  [{ system: { limits: { evictions: 'any' } } }, { limits: { isolatedWrites: 'any', evictions: 'any' } }],
   [{ system: { fixedLeader: true } }, { limits: { isolatedWrites: 'any', silence: 'any' } }],
   [
     { system: { fixedLeader: true, limits: { silence: 9 } } },

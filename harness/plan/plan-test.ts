@@ -166,16 +166,15 @@ function describeFault({ fault, variant }: ChosenFault, system: System): Possibl
  * disabled for a cache, because a cache keeps no copies.
  */
 function requirementsOf(
-  { limits, fixedLeader, mayForget, electionSeconds, expectedErrors }: System,
+  { limits, fixedLeader, electionSeconds, expectedErrors }: System,
   { electsQuickly }: RuntimeTraits,
 ): Partial<Requirements> {
   const all: Limits = {
-    ...((fixedLeader || mayForget) && { isolatedWrites: 'any' }),
+    ...((fixedLeader || limits?.evictions) && { isolatedWrites: 'any' }),
     ...(fixedLeader && { silence: 'any' }),
     ...limits,
   };
   return {
-    mayForget,
     limits: all,
     electionSeconds: electionSeconds ?? (electsQuickly ? 1 : undefined),
     ...(expectedErrors && { expectedErrors: expectedErrors.map(({ source, flags }) => ({ source, flags })) }),

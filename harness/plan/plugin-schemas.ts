@@ -91,6 +91,8 @@ export const problemsOfSystem = defaultExport('defineSystem({ … })', {
       "'none', 'clean failures', 'partial failures', or a function of the options",
     ),
   ),
+  needs: v.optional(v.picklist(['every node', 'majority'], "'every node' or 'majority'")),
+  tolerates: v.optional(list(v.picklist(['damaged files', 'wall clock'], "'damaged files' or 'wall clock'"))),
   known: v.optional(list(KnownProblem)),
   options: v.optional(object),
   bugs: v.optional(object),

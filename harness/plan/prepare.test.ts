@@ -205,18 +205,17 @@ test.for([
     expect((await resolveTest('mysql', { runtime: 'local', seed, ...given })).options.quorum).toBe(quorum);
 });
 
-test('an option selects another definition of a system, which may need every node', async () => {
-  const resolved = (topology: string, nemesis = 'kill', seed = 1) =>
-    resolveTest('mongodb', { runtime: 'local', options: { topology }, nemesis, seed });
-  const [usual, sharded] = [await resolved('replica-set'), await resolved('sharded')];
+test('a system may need every node', async () => {
+  const resolved = (system: string, nemesis = 'kill', seed = 1) =>
+    resolveTest(system, { runtime: 'local', nemesis, seed });
+  const [usual, sharded] = [await resolved('mongodb'), await resolved('mongodb-sharded')];
   expect([usual.system.size, usual.options.quorum]).toEqual([undefined, undefined]);
   expect([sharded.system.size, sharded.options.quorum]).toEqual([4, 'always']);
-  await expect(resolved('constructor')).rejects.toBeInstanceOf(UsageError);
 
   const runtime = { name: 'local', capabilities: new Set(['kill', 'disk', 'cut'] as const) } as const;
   const target = { runtime, traits: traitsOf('local', {}), nodes: 4, workloadIntolerantOf: [] };
   for (let seed = 1; seed <= 10; seed++) {
-    const { chosen } = await selectFaults(await resolved('sharded', 'swarm', seed), target);
+    const { chosen } = await selectFaults(await resolved('mongodb-sharded', 'swarm', seed), target);
     const drawn = chosen.map(({ fault }) => fault.name);
     expect(drawn).toContain('stalled-restart');
     expect(drawn).not.toContain('shifting-majorities');

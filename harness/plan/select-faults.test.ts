@@ -84,10 +84,10 @@ test('with monotonic leases, a swarm changes only the wall clock, unless the sys
     (await possible('swarm', { system, workloadIntolerantOf: ['clock'] })).filter(({ fault }) =>
       fault.needs.includes('clock'),
     );
-  const drawn = await clocks({ monotonicLeases: true });
+  const drawn = await clocks({ tolerates: ['wall clock'] });
   expect(drawn).not.toEqual([]);
   for (const { fault, variant } of drawn) expect(fault.wallClockVariants).toContain(variant);
-  expect(await clocks({ monotonicLeases: true, intolerantOf: ['clock'] })).toEqual([]);
+  expect(await clocks({ tolerates: ['wall clock'], intolerantOf: ['clock'] })).toEqual([]);
 });
 
 test('a swarm leaves out the faults that would have no effect', async () => {

@@ -117,16 +117,16 @@ async function forSwarm(
   // Scenarios block links in order to change which nodes form the majority. That is pointless if the system cannot work
   // without every one of its nodes.
   const shiftsMajority = (fault: Fault): boolean => isScenario(fault) && fault.needs.includes('cut');
-  const hasNoMajority = test.system.needsEveryNode === true || target.nodes < 3;
+  const hasNoMajority = test.system.needs === 'every node' || target.nodes < 3;
   const faults = (kind === application ? included : included.filter(isGeneral)).filter(
     (fault) =>
       variantsOf(fault).length > 0 &&
-      !(test.system.needsEveryNode && shiftsMajority(fault)) &&
+      !(test.system.needs === 'every node' && shiftsMajority(fault)) &&
       !(hasNoMajority && isPaced(fault, target)),
   );
   const { supported, undeclared } = await toleratedFaults(faults, test, target);
   const useful = supported.flatMap((fault) => variantsOf(fault).map((variant) => asIncluded(fault, variant)));
-  if (test.system.toleratesDamagedFiles && target.nodes >= 3) {
+  if (test.system.tolerates?.includes('damaged files') && target.nodes >= 3) {
     const damaging = faults.filter(({ namedVariants }) => namedVariants?.includes(LAST_NODE));
     const inModel = damaging.map((fault) => ({ ...fault, outsideFaultModel: undefined }));
     const names = (await toleratedFaults(inModel, test, target)).supported.map(({ name }) => name);
@@ -134,7 +134,7 @@ async function forSwarm(
       ...damaging.filter(({ name }) => names.includes(name)).map((one) => asIncluded(one, LAST_NODE)),
     );
   }
-  if (!test.system.monotonicLeases) return { useful, undeclared };
+  if (!test.system.tolerates?.includes('wall clock')) return { useful, undeclared };
   // Add the fault variants that skew only the wall clock, even if the workload depends on correct clocks. A system that
   // measures its leases with the monotonic clock should be unaffected by them.
   const others = faults.filter((fault) => !supported.includes(fault));
@@ -171,7 +171,7 @@ function drawSwarm(
   // Only a few scenarios apply to a system that cannot work without every one of its nodes, so each test of such a
   // system has time to run them all.
   const isChosen = (fault: Fault): boolean =>
-    drawn.includes(fault) || (system.needsEveryNode === true && isScenario(fault) && faults.includes(fault));
+    drawn.includes(fault) || (system.needs === 'every node' && isScenario(fault) && faults.includes(fault));
   // The tests of members take the variants in turn, so that even a short swarm has all of them.
   const withTurn = (one: ChosenFault): ChosenFault =>
     role.faults === 'members' && role.turn && one.fault.forMembers && one.variant === undefined

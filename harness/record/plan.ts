@@ -164,6 +164,7 @@ export const Limits = recordOf<system.Limits>({
   slowdown: limit,
   growth: limit,
   leaders: limit,
+  evictions: v.optional(v.literal('any')),
 });
 
 /**
@@ -189,8 +190,6 @@ export const Requirements = record({
   evidence: v.optional(oneOf('full', 'basic')),
   /** The fraction of operations that must succeed before their deadline. A lower fraction is a violation. */
   availability: v.optional(fromZero),
-  /** Whether the run can pass even if some keys cannot be read back at the end. See {@link System.mayForget}. */
-  mayForget: v.optional(flag),
   /** Whether the workload checks only the user's own properties. See {@link Workload.hasProperties}. */
   hasProperties: v.optional(flag),
   /** The limits that the system sets on its own behavior. */

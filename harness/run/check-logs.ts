@@ -73,7 +73,7 @@ export async function checkLogs(prepared: PreparedTest, folder: string, recorder
   await run(check, ({ lines, isComplete }) => {
     if (!isComplete) return { valid: 'unknown', reason: TOO_LONG, facts: {} };
     const logged = lines.flatMap(({ node, at, text }) => {
-      const event = (system.traceEvent ?? eventIn)(text);
+      const event = eventIn(text);
       return event ? { at, event: { time: at * 1000, ...event, node } as TraceEvent } : [];
     });
     const events = logged.map(({ event }) => event);

@@ -20,7 +20,7 @@ export default defineSystem({
   readySeconds: 90,
   // After repeated partitions, the members have needed 12 s and several attempts to form one group again.
   electionSeconds: 15,
-  needsMajority: true,
+  needs: 'majority',
   failStops: OF_MYSQL,
   ports: { sql: 3306, group: 4567, updates: 4568, copy: 4444 },
   options: {

@@ -24,7 +24,7 @@ export default defineSystem({
   name: 'memcached',
   about:
     'memcached from Debian’s packages: independent caches, across which clients spread the keys by consistent hashing',
-  mayForget: true,
+  limits: { evictions: 'any' },
   ports: { cache: 11211 },
   options: {
     unreachable: {

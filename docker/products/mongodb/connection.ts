@@ -208,6 +208,12 @@ function takePoller(node: Node): MongoClient | undefined {
 const DISCOVERED = Symbol('discovered');
 type Server = Node | typeof DISCOVERED;
 
+/** Tells {@link ReplicaSet} that the node of this connection is the router of a sharded cluster. */
+export const throughRouter = (connection: Connection): Connection & { readonly isRouter: true } => ({
+  ...connection,
+  isRouter: true,
+});
+
 /** Connects one client process to a replica set, or to the router of a sharded cluster. */
 export class ReplicaSet {
   /** The field that identifies the workload's documents. */
@@ -425,7 +431,7 @@ export class ReplicaSet {
   }
 
   get #isSharded(): boolean {
-    return this.#connection.settings.options['topology'] === 'sharded';
+    return 'isRouter' in this.#connection;
   }
 
   get #concerns(): MongoClientOptions {

@@ -58,8 +58,7 @@ const WATCH_FORMS = ['several-keys', 'shared-connection', 'small-batches'];
 export function forms(options: Settings['options'], workload: string): readonly string[] {
   if (!Object.hasOwn(COLLECTION_OF, workload)) return workload === 'watch' ? WATCH_FORMS : [];
   const indexes = options['key-field'] === 'key' ? [] : Object.keys(INDEXES);
-  // A router sends a range of a hashed key to every shard, so the read would not be that of a single document.
-  return [...FORMS, ...indexes].filter((name) => name !== 'key-range' || options['topology'] !== 'sharded');
+  return [...FORMS, ...indexes];
 }
 
 /** A change to a document, which is created if it does not exist. */

@@ -1,4 +1,4 @@
-/** Code and options that are shared by the replica set and sharded cluster topologies of MongoDB. */
+/** Code and options that are shared by the systems `mongodb` and `mongodb-sharded`. */
 import type { ModelName } from 'knossos-js';
 import {
   type Member,
@@ -54,12 +54,6 @@ export const options = {
     default: 'usual',
     choices: ['usual', 'small'],
     variations: ['usual', 'small'],
-  },
-  topology: {
-    about:
-      'replica-set: every node has all data; sharded: a config server, a router, and shards without replicas',
-    default: 'replica-set',
-    choices: ['replica-set', 'sharded'],
   },
   version: {
     ...versions.option,

@@ -18,7 +18,6 @@ import {
   version,
 } from './server.ts';
 import { causalSessionsClient, promisesToSessions } from './sessions.ts';
-import { sharded } from './sharded.ts';
 import { ballast, createIndex, prepareCollection, verify } from './stored-data.ts';
 import { isVersion42 } from './versions.ts';
 import { watchClient } from './watch.ts';
@@ -43,7 +42,6 @@ export default defineSystem({
       ...options['write-concern'],
       variations: (_, workload) => (workload === 'own-keys' ? ['1'] : []),
     },
-    topology: { ...options.topology, systems: { sharded } },
     'read-concern': {
       about:
         'in the workload sessions, which reads on the client’s node. majority: only data that a majority has; local: the latest data',

@@ -22,7 +22,7 @@ export default defineSystem({
   rate: 100,
   readySeconds: 180,
   electionSeconds: 15,
-  needsMajority: true,
+  needs: 'majority',
   failStops: OF_MYSQL,
   ports: { sql: 3306, group: 33061 },
   options: {

@@ -160,7 +160,7 @@ export default defineSystem({
   // `register` is not the first, because its reads are known to be stale at times, which would end most swarms.
   swarmWorkloads: ['set', 'register', 'log', 'queue', 'redelivery', 'unique-ids', 'watch'],
   // Every message has a checksum, and a replica is meant to copy what it has lost from the others.
-  toleratesDamagedFiles: true,
+  tolerates: ['damaged files'],
   files: ['jetstream/**/*.blk', 'jetstream/**/snapshots/*'],
   // A server must be restarted after a disk write fails (nats-io/nats-server#7788). In the newest version, such a
   // failure also violates the server's own assertions.

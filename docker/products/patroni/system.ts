@@ -20,11 +20,12 @@ const REQUEST_TIMEOUT_MS = 1_000;
 
 /**
  * The options inherited from the `postgresql` system. Some of that system's options are omitted, because Patroni writes
- * the servers' configuration itself and only the primary serves reads. A swarm varies none of them.
+ * the servers' configuration itself, only the primary serves reads, and there is no final check of the stored data.
+ * A swarm varies none of them.
  */
 const options = Object.fromEntries(
   Object.entries(postgresql.options ?? {})
-    .filter(([name]) => name !== 'reads' && !(name in variedOptions))
+    .filter(([name]) => !['reads', 'random-commands'].includes(name) && !(name in variedOptions))
     .map(([name, option]) => [name, { ...option, variations: [] }]),
 );
 const versions = debianVersions('postgresql', join(import.meta.dirname, '../postgresql'), {

@@ -35,7 +35,7 @@ export default defineSystem({
   rate: 60,
   minNodes: () => QUEUE,
   // Each service has a single instance.
-  needsEveryNode: true,
+  needs: 'every node',
   // The orders that pile up during an outage take much longer to finish than they do in the simulation.
   workloads: { orders: { workload: 'orders', with: { within: '30000' } } },
   readySeconds: 60,

@@ -13,7 +13,7 @@ export default kitSystem({
     lease: { about: 'the duration of a lease in milliseconds', default: '2000', variations: ['2000', '500'] },
     drift: { about: 'the maximum ratio between the speeds of any two clocks', default: '1.25' },
   },
-  monotonicLeases: true,
+  tolerates: ['wall clock'],
   workloads: {
     // Allow extra time for recovery. A lock becomes free only when its lease expires, and a restarted node grants
     // nothing for one lease duration.

@@ -146,7 +146,7 @@ export class FinalPhase {
     await load.run(phase, this.#keys.follow(source), signal);
     // Do not retry any reads if the workload checks user-defined properties. Such a workload repeats its own checks,
     // and the user's commands must not run twice.
-    if (plan.requires.mayForget || plan.requires.hasProperties) return;
+    if (plan.requires.limits?.evictions || plan.requires.hasProperties) return;
     await this.#untilAllAreRead(phase, deadline);
     for (const leader of await this.#newLeadersAmongSeveral()) {
       const reads = this.#neededReads(leader.name);

@@ -139,7 +139,7 @@ test.each<readonly [string, Given, string]>([
   ['all nodes of a product, the dispensable ones first', { writes: WITHOUT_N2 }, 'n2 n1 n3'],
   [
     'none if the system needs every node',
-    { writes: WITHOUT_N2, request: { system: { needsEveryNode: true } } },
+    { writes: WITHOUT_N2, request: { system: { needs: 'every node' } } },
     '',
   ],
   ['none without outages', { outages: false }, ''],

@@ -136,7 +136,8 @@ export class RecoveryCheck {
     ];
     if (mustWrite && !(await load(() => this.#acknowledgesWrite(seconds))))
       return this.recordFailure(`no write succeeded within ${seconds} s after all faults were healed`);
-    const outages = plan.outages && mustWrite && !system.needsEveryNode ? await this.#nodesToKill() : [];
+    const outages =
+      plan.outages && mustWrite && system.needs !== 'every node' ? await this.#nodesToKill() : [];
     // A shrunk run should have as few operations as possible.
     const sizes = phase.operations ? undefined : STRETCH;
     const isThorough = !isStore || workload.callbacks || (plan.outages && outages.length === 0);

@@ -91,7 +91,6 @@ const LOCAL: ReadonlySet<string> = new Set<keyof System>([
   'serves',
   'printedReports',
   'specification',
-  'traceEvent',
   'rarePaths',
 ]);
 

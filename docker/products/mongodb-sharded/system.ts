@@ -1,9 +1,21 @@
 import { defineSystem, type Member, type Node, type SystemContext } from 'labrys';
 import { OF_MONGODB } from '../../shared/fail-stops.ts';
-import { clients, COLLECTIONS } from './clients.ts';
-import { commandOnce, DATABASE, type Document, helloOf, withClient, expectedErrors } from './connection.ts';
-import { forms } from './forms.ts';
-import { amidRandomCommands, startRandomCommands, verifyScratch } from './random-commands/random-commands.ts';
+import { clients, COLLECTIONS } from '../mongodb/clients.ts';
+import {
+  throughRouter,
+  commandOnce,
+  DATABASE,
+  type Document,
+  helloOf,
+  withClient,
+  expectedErrors,
+} from '../mongodb/connection.ts';
+import { forms } from '../mongodb/forms.ts';
+import {
+  amidRandomCommands,
+  startRandomCommands,
+  verifyScratch,
+} from '../mongodb/random-commands/random-commands.ts';
 import {
   hasTransactions,
   MAINTENANCE_TIMEOUT_MS,
@@ -14,8 +26,14 @@ import {
   promisesOf,
   serverPaths,
   version,
-} from './server.ts';
-import { amidBulkChanges, ballast, prepareCollection, verifyShards, VERSIONS } from './stored-data.ts';
+} from '../mongodb/server.ts';
+import {
+  amidBulkChanges,
+  ballast,
+  prepareCollection,
+  verifyShards,
+  VERSIONS,
+} from '../mongodb/stored-data.ts';
 
 const [CONFIG_SERVER, ROUTER] = ['config', 'router'];
 /** The smallest cluster consists of the config server, the router and two shards. */
@@ -31,12 +49,13 @@ const clusters = new WeakMap<
 >();
 
 /**
- * A sharded cluster, which `--option topology=sharded` selects. To keep the cluster down to four processes, the config
+ * A sharded cluster of MongoDB. To keep the cluster down to four processes, the config
  * server and each shard are single-member replica sets. Each replica set is named after its node. Documents are
  * distributed by the hash of their `_id`.
  */
-export const sharded = defineSystem({
-  name: 'mongodb',
+export default defineSystem({
+  name: 'mongodb-sharded',
+  about: 'a sharded MongoDB cluster: a config server, a router, and shards without replicas',
   size: MIN_NODES,
   // The rate is low because every statement passes through the router, and an overloaded cluster wastes its time on
   // transactions that abort each other.
@@ -44,7 +63,7 @@ export const sharded = defineSystem({
   minNodes: () => MIN_NODES,
   nodeNames: (count) =>
     Array.from({ length: count }, (_, i) => [CONFIG_SERVER, ROUTER][i] ?? `shard${i - 1}`),
-  needsEveryNode: true,
+  needs: 'every node',
   // A sharded cluster may be unable to accept writes even when a majority of its nodes is up.
   limits: { silence: 'any' },
   readySeconds: 60,
@@ -112,8 +131,12 @@ export const sharded = defineSystem({
         /Need to resume coordinating commit for (?:[1-9]|.*"numPendingTransactions":[1-9])/,
     }),
   }),
-  clients,
-  forms,
+  clients: clients.map((binding) => ({
+    ...binding,
+    open: (connection) => binding.open(throughRouter(connection)),
+  })),
+  // A router sends a range of a hashed key to every shard, so the read would not be that of a single document.
+  forms: (chosen, workload) => forms(chosen, workload).filter((name) => name !== 'key-range'),
   expectedErrors,
   // After a clock has been set back, abandoned transactions expire minutes late (findings/mongodb-late-expiry.sh).
   intolerantOf: ['clock'],
