@@ -24,6 +24,7 @@ import type { Cluster, Node } from '../harness/runtime.ts';
 import { defineSystem } from '../harness/system.ts';
 import { realTime } from '../harness/support/time-real.ts';
 import type { Workload } from '../harness/workload.ts';
+import { later } from './in-process/later.ts';
 import register from '../workloads/register.ts';
 import { traitsOf } from '../harness/traits.ts';
 
@@ -32,17 +33,6 @@ const seconds = Number(process.argv[2] ?? 5);
 const clients = Number(process.argv[3] ?? 100);
 
 const stored = new Map<unknown, number>();
-/** Replies to send in the next turn of the event loop. */
-let waiting: (() => void)[] = [];
-const later = <T>(answer: () => T): Promise<T> =>
-  new Promise((resolve) => {
-    if (waiting.push(() => resolve(answer())) > 1) return;
-    setImmediate(() => {
-      const due = waiting;
-      waiting = [];
-      for (const act of due) act();
-    });
-  });
 
 const system = defineSystem({
   name: 'in-process',

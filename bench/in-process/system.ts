@@ -1,6 +1,7 @@
 /** Registers in the process of the clients, which answer in the next turn of the event loop. See long-test.ts. */
 import { clientFor, defineSystem } from 'labrys';
 import register from '../../workloads/register.ts';
+import { later } from './later.ts';
 
 /** Setting `isDue` makes one read return a value that was overwritten long before. `key` is then the key of that read. */
 export const stale: { isDue: boolean; key?: unknown } = { isDue: false };
@@ -26,17 +27,6 @@ function read(key: unknown): number | null {
   Object.assign(stale, { isDue: false, key });
   return known.value;
 }
-
-let waiting: (() => void)[] = [];
-const later = <T>(answer: () => T): Promise<T> =>
-  new Promise((resolve) => {
-    if (waiting.push(() => resolve(answer())) > 1) return;
-    setImmediate(() => {
-      const due = waiting;
-      waiting = [];
-      for (const act of due) act();
-    });
-  });
 
 export default defineSystem({
   name: 'in-process',
