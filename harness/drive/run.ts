@@ -142,7 +142,7 @@ export class RunDriver {
     const triggers = new Triggers(given.time);
     const suspects = new SuspectNodes(given.time);
     given.cluster.watchMessages?.((kind, from, to) => triggers.happened(kind, to, from));
-    given.cluster.watchReactions?.((event, kind, node) => triggers.ofActivity(event).happened(kind, node));
+    given.cluster.watchActivity?.((event, kind, node) => triggers.ofActivity(event).happened(kind, node));
     const annotate: Recorder['annotate'] = (...recorded) => {
       const index = given.recorder.annotate(...recorded);
       this.#disturbedUntil = Math.max(this.#disturbedUntil, disturbsUntil(recorded, given.time.now()));
@@ -240,7 +240,7 @@ export class RunDriver {
       eventsOf: (at) => {
         const isReported =
           traits.reportsAllActivity || at === 'further write' || (at && triggers.ofActivity(at).count > 0);
-        return at && cluster.watchReactions && isReported ? triggers.ofActivity(at) : triggers;
+        return at && cluster.watchActivity && isReported ? triggers.ofActivity(at) : triggers;
       },
       restart: (node) => this.#restart(node),
       restartMs: () =>

@@ -4,7 +4,7 @@ import type { Status } from '../kit.ts';
 
 /** The parts of the simulation that a simulated machine uses. */
 export interface SimContext extends LinkContext {
-  /** The listener for node activity (a write, a sync or a reply). See `Cluster.watchReactions`. */
+  /** The listener for node activity (a write, a sync or a reply). See `Cluster.watchActivity`. */
   readonly onActivity: ((event: NodeActivity, kind: string, node: string) => void) | undefined;
   /**
    * Wraps a callback that will run later, so that it remembers which message is being handled now. If the callback

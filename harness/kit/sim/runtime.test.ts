@@ -477,7 +477,7 @@ test('node activities have kinds without keys', async () => {
   await withCluster(
     async (cluster, [n1]) => {
       const events = new Set<string>();
-      cluster.watchReactions?.((...event) => void events.add(event.join(': ')));
+      cluster.watchActivity?.((...event) => void events.add(event.join(': ')));
       for (const key of ['x', 'y']) await ask(n1, 'save', null, key);
       expect([...events]).toEqual([
         'write: push items after request: n1',

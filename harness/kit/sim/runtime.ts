@@ -75,7 +75,7 @@ function clusterOf(world: World, spec: ClusterSpec): Cluster {
   return {
     nodes,
     ...world.asCluster(),
-    watchReactions: (onEvent) => void (world.onActivity = onEvent),
+    watchActivity: (onEvent) => void (world.onActivity = onEvent),
     watchRoles: (onRole) => {
       const watcher = (id: string, { role, term }: Status): void => onRole(id, role, term);
       for (const { id, status } of world.machines.values()) if (status) watcher(id, status);

@@ -67,7 +67,8 @@ async function dealTest(
   const { runtime = 'local', position } = given;
   const random = seeded(seed).fork('test');
   const traits = traitsOf(runtime, system);
-  // The kind of swarm may depend on the workload and the number of nodes, so these are chosen as for a cluster.
+  // The workload and the number of nodes decide which kind of swarm this is. They are not known yet, so we choose them by
+  // the rules for an ordinary cluster.
   const ofCluster = kindOf(traits);
   const { isSimulated } = ofCluster;
   const inCluster = roleOf(ofCluster, seed, position);

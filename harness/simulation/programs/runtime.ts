@@ -141,7 +141,7 @@ function startCluster(
       slowJobFraction: world.conditions.slowJobFraction,
     }),
     assertions: world.assertions,
-    watchReactions: (onEvent) => void (world.onActivity = onEvent),
+    watchActivity: (onEvent) => void (world.onActivity = onEvent),
     [Symbol.asyncDispose]: async () => {
       world[Symbol.dispose]();
       if (spec.folder === '') return;

@@ -38,7 +38,7 @@ export class ProgramWorld extends SimulatedNetwork implements Disposable {
   /** The launch settings that are the same for all programs. */
   readonly launchSettings: Pick<Launch, 'hosts' | 'replacedPackages' | 'systemUrl'>;
   readonly reuse: Reuse | undefined;
-  /** The listener for node activity, which is set through {@link Cluster.watchReactions}. */
+  /** The listener for node activity, which is set through {@link Cluster.watchActivity}. */
   onActivity: MachineContext['onActivity'];
   readonly #trace: Trace;
   readonly #systemFile: string;
