@@ -7,7 +7,8 @@
  *     node bench/compare.ts [rows] [--fptlin FILE] [--polylin FILE] [--porcupine FILE] [--awdit FILE] [--elle FILE]
  *       [--labrys FOLDER] [--against FOLDER] [--times N]
  *
- * The first five options specify the paths of the other programs, whose versions are listed in docs/benchmarks.md.
+ * The first five options specify the paths of the other programs, whose versions are listed in
+ * docs/results/benchmarks.md.
  * `--labrys` and `--against` each specify a clone of Labrys or an installed package, and the first defaults to this clone.
  * A row is skipped if it has nothing to compare with. `rows` selects rows by name.
  *

@@ -5,7 +5,7 @@ import { checkFile, parseOptions } from 'knossos-js/cli';
 import { MalformedHistory } from 'knossos-js';
 import { afterAll, expect, test } from 'vitest';
 
-const page = readFileSync(join(import.meta.dirname, '../docs/reference/differences-from-elle.md'), 'utf8');
+const page = readFileSync(join(import.meta.dirname, '../docs/results/differences-from-elle.md'), 'utf8');
 /**
  * The histories in differences-from-elle.md. The opening line of each code block gives the isolation level to check and
  * the verdict that Labrys should reach.

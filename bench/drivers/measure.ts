@@ -1,5 +1,5 @@
 /**
- * Measures the cases of server.mjs, and writes docs/reference/drivers.md. Each run replaces its own line in
+ * Measures the cases of server.mjs, and writes docs/results/drivers.md. Each run replaces its own line in
  * drivers.jsonl, so the table can be measured in parts.
  *
  *     node bench/drivers/measure.ts                          # every stack under every fault

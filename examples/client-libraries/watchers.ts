@@ -1,5 +1,5 @@
 // Tests libraries whose watchers reconnect automatically, with default settings and a single server. See
-// docs/bugs-found.md.
+// docs/results/bugs-found.md.
 import { DeliverPolicy, jetstream } from '@nats-io/jetstream';
 import { connect } from '@nats-io/transport-node';
 import { Etcd3 } from 'etcd3';

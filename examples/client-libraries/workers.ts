@@ -1,5 +1,5 @@
 // Tests libraries for locks, elections and caches. n1 is the server, and the other nodes are workers that run the
-// library. See docs/bugs-found.md.
+// library. See docs/results/bugs-found.md.
 import { join } from 'node:path';
 import { type Call, type Capability, clientFor, type Connection, defineSystem, type Settings } from 'labrys';
 import lock from 'labrys/workloads/lock';

@@ -1,5 +1,5 @@
 // Tests that a gRPC library reconnects, and that it does not apply a call twice when it retries. See
-// docs/bugs-found.md.
+// docs/results/bugs-found.md.
 import { join } from 'node:path';
 import { clientFor, defineSystem } from 'labrys';
 import counter from 'labrys/workloads/counter';

@@ -1,5 +1,5 @@
 // Tests Hocuspocus, a server that synchronizes Yjs documents, with its own client and default settings. See
-// docs/bugs-found.md.
+// docs/results/bugs-found.md.
 import { join } from 'node:path';
 import { HocuspocusProvider } from '@hocuspocus/provider';
 import { clientFor, defineSystem, type Node } from 'labrys';

@@ -1,4 +1,4 @@
-// Tests the live-mutex broker with its own client and default settings. See docs/bugs-found.md.
+// Tests the live-mutex broker with its own client and default settings. See docs/results/bugs-found.md.
 import { clientFor, defineSystem, type Node } from 'labrys';
 import lock from 'labrys/workloads/lock';
 import { Client, type LMLockSuccessData } from 'live-mutex';

@@ -1,4 +1,4 @@
-// Tests npm packages through a common HTTP server. docs/bugs-found.md has the commands to install and test them, along
+// Tests npm packages through a common HTTP server. docs/results/bugs-found.md has the commands to install and test them, along
 // with the results.
 import { join } from 'node:path';
 import { clientFor, defineSystem, NotApplied, type Node } from 'labrys';
@@ -21,7 +21,7 @@ const IN_MEMORY = /^(aedes|coap|@connectrpc|@grpc|liferaft|sharedb|skiff|socket.
 
 export default defineSystem({
   name: 'npm-packages',
-  about: 'packages from npm; docs/bugs-found.md names the workload for each',
+  about: 'packages from npm; docs/results/bugs-found.md names the workload for each',
   size: 1,
   rate: 20,
   ports: { http: 8080, raft: 9490 },

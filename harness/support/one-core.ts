@@ -3,7 +3,7 @@
  *
  * A thread wakes the next one just before it goes to sleep. Linux sees that the current core is still busy, and runs
  * the next thread on an idle core, which first has to wake up and fill its caches. That happens thousands of times per
- * second, and costs up to a quarter of a simulation's CPU time (see docs/benchmarks.md).
+ * second, and costs up to a quarter of a simulation's CPU time (see docs/results/benchmarks.md).
  *
  * Node cannot set the CPU affinity of a process, so this module runs `taskset`. Where that is impossible, it does
  * nothing. The affinity affects only the speed of a simulation, and never its result.

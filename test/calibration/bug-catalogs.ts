@@ -5,7 +5,7 @@ import type { BugCatalog, ProductCatalog } from '../../harness/kit/testing/bug-c
 import type { System } from '../../harness/system.ts';
 
 const root = join(import.meta.dirname, '../..');
-export const pageFile = join(root, 'docs/reference/seeded-bugs.md');
+export const pageFile = join(root, 'docs/results/seeded-bugs.md');
 
 /** The bug catalog of a protocol or product. */
 export interface FoundCatalog {

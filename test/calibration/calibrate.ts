@@ -9,7 +9,7 @@
  * - `--products` runs the real products instead, both with each setting that is weak by design and with the strong
  *   settings.
  * - Without `--runtime`, protocols are simulated, products run on `local`, and their rows in
- *   docs/reference/seeded-bugs.md are replaced.
+ *   docs/results/seeded-bugs.md are replaced.
  *
  * The exit code is 1 if a bug was never found, or if a violation was reported for a correct system.
  */

@@ -34,7 +34,7 @@ npx labrys test SYSTEM OPTIONS
 `;
 
 /**
- * Returns the contents of docs/reference/seeded-bugs.md, with a row for every bug in the catalogs that has been run. A
+ * Returns the contents of docs/results/seeded-bugs.md, with a row for every bug in the catalogs that has been run. A
  * bug that does not appear in `results` keeps its row from the `previous` page.
  */
 export function seededBugsPage(

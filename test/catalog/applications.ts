@@ -1144,7 +1144,7 @@ const table = (rows: readonly ShopRow[]): string =>
     ),
   ].join('\n');
 
-/** Returns the section of docs/reference/catalog.md that lists these rows. */
+/** Returns the section of docs/results/catalog.md that lists these rows. */
 export const applicationsSection = (): string => `## Applications and scripts
 
 Tests of [an application](../how-to/an-application.md) run in the simulation against [a small shop](../../test/catalog/shop/server.mjs), which has a database and two API servers.

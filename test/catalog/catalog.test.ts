@@ -20,6 +20,6 @@ test('every known gap names a cell of the catalog', () => {
 });
 
 test('the page of the catalog is up to date; `npm run docs` writes it', () => {
-  const file = new URL('../../docs/reference/catalog.md', import.meta.url);
+  const file = new URL('../../docs/results/catalog.md', import.meta.url);
   expect(readFileSync(file, 'utf8')).toBe(catalogPage());
 });

@@ -1,4 +1,4 @@
-/** Defines the cells of the catalog (docs/reference/catalog.md), and runs the simulated tests that verify each cell. */
+/** Defines the cells of the catalog (docs/results/catalog.md), and runs the simulated tests that verify each cell. */
 import { relative } from 'node:path';
 import { prepare, type PreparedTest } from '../../harness/plan/prepare.ts';
 import { parseOptions, type GivenOptions } from '../../harness/plan/test-options.ts';

@@ -1,4 +1,4 @@
-/** Generates docs/reference/catalog.md from the expectations, which catalog.slow.test.ts compares with real runs. */
+/** Generates docs/results/catalog.md from the expectations, which catalog.slow.test.ts compares with real runs. */
 import { crashesSection } from '../crashes/page.ts';
 import { progressSection } from '../progress/rows.ts';
 import {

@@ -382,11 +382,11 @@ export const TROUBLES: readonly Trouble[] = [
 
 const REQUIRED = { pass: 'must pass', undecided: 'must be undecided', violation: 'must report a violation' };
 
-/** Returns the section of docs/reference/catalog.md that lists the rows. */
+/** Returns the section of docs/results/catalog.md that lists the rows. */
 export const troublesSection = (): string => `## Errors, recovery, jobs and swarms
 
 The data of the [troubled store](../../test/catalog/troubled/node.ts) is consistent in most rows, but other things go wrong. Each row is a value of its option \`trouble\`, and is run once in the simulation.
-The rows that must pass show correct but unusual behavior. See [how calls end](verdicts.md#errors).
+The rows that must pass show correct but unusual behavior. See [how calls end](../reference/verdicts.md#errors).
 
 | trouble | workload | what happens | the test |
 |---|---|---|---|

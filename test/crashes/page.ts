@@ -26,7 +26,7 @@ export function withCrashTable(page: string): string {
 /** Returns the section of the catalog of mistakes. */
 export const crashesSection = (): string => `## Crashes
 
-These rows run [a small store in C](../../test/crashes/store/server.c) on a real node. [The page on crashes](crashes.md) gives the rules.
+These rows run [a small store in C](../../test/crashes/store/server.c) on a real node. [The page on crashes](../reference/crashes.md) gives the rules.
 
 | what happens | fault | verdict |
 |---|---|---|

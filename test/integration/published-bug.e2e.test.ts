@@ -5,7 +5,7 @@ import { argumentsOf } from '../../harness/support/shell-words.ts';
 import { outcomeOf, type PublishedBug, publishedBugs, testOf } from '../reference/published-bugs-data.ts';
 import { labrys, noNamespaces, scratch, unless } from './labrys.ts';
 
-// Of the bugs in docs/reference/published-bugs.md, this one is the quickest to test in both the affected and the fixed
+// Of the bugs in docs/results/published-bugs.md, this one is the quickest to test in both the affected and the fixed
 // version of its system. test/reference/published-bugs.config.ts tests the others nightly.
 const bug = publishedBugs().find(({ id }) => id === 'etcd-15220') as PublishedBug;
 // Both versions come from stable releases of Debian. The fixed version in the track record comes from Debian sid, which

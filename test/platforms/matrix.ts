@@ -1,6 +1,6 @@
 /**
  * `npm run platforms -- [NAME...]` tests Labrys on each platform, or only on those that are named, and updates
- * docs/reference/platforms.md. `--only CHECK` repeats one check of engines that already have a row. The command exits
+ * docs/results/platforms.md. `--only CHECK` repeats one check of engines that already have a row. The command exits
  * with code 1 if a check fails, and then keeps the files of the runs.
  */
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';

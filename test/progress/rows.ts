@@ -114,7 +114,7 @@ export const PROGRESS_ROWS: readonly ProgressRow[] = [
 
 export const progressSection = (): string => `## Progress
 
-These rows test the [progress check](progress.md) on [a Node program](../../test/progress/server.mjs) and on Raft, in the simulation.
+These rows test the [progress check](../reference/progress.md) on [a Node program](../../test/progress/server.mjs) and on Raft, in the simulation.
 
 | situation | verdict |
 |---|---|

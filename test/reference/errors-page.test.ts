@@ -5,7 +5,7 @@ import { adviceOn } from '../../harness/judge/write-errors.ts';
 import { errorsPage, measured } from './errors-page.ts';
 
 test('the reference page of errors is up to date; `npm run docs` writes it', () => {
-  const file = new URL('../../docs/reference/errors.md', import.meta.url);
+  const file = new URL('../../docs/results/errors.md', import.meta.url);
   expect(readFileSync(file, 'utf8')).toBe(errorsPage(measured));
 });
 

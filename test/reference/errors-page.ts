@@ -4,7 +4,7 @@ import type { ErrorsResult } from '../../harness/run/errors-result.ts';
 import { adviceOn, ENOUGH_WRITES, type Advice, type WriteError } from '../../harness/judge/write-errors.ts';
 import { formatCount } from '../../harness/report/format.ts';
 
-const source = new URL('../../docs/reference/errors.jsonl', import.meta.url);
+const source = new URL('../../docs/results/errors.jsonl', import.meta.url);
 
 /** The recorded measurements. Each line of the file is the output of one `labrys errors --json` command. */
 export const measured = readFileSync(source, 'utf8')
@@ -15,7 +15,7 @@ export const measured = readFileSync(source, 'utf8')
 /** The page lists an error only if at least this many writes failed with it, or if one of those writes took effect. */
 const LISTED_WRITES = 20;
 
-/** Generates docs/reference/errors.md, combining the counts from all runs of each system. */
+/** Generates docs/results/errors.md, combining the counts from all runs of each system. */
 export function errorsPage(results: readonly ErrorsResult[]): string {
   const systems = Map.groupBy(results, ({ system }) => system);
   const sections = [...systems]

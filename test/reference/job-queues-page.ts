@@ -33,7 +33,7 @@ export interface QueueRun {
   readonly violated: readonly Letter[];
 }
 
-export const queueRunsFile = new URL('../../docs/reference/job-queues.jsonl', import.meta.url);
+export const queueRunsFile = new URL('../../docs/results/job-queues.jsonl', import.meta.url);
 
 export const recordedQueueRuns = (): readonly QueueRun[] =>
   readFileSync(queueRunsFile, 'utf8')
@@ -43,7 +43,7 @@ export const recordedQueueRuns = (): readonly QueueRun[] =>
 
 export const COLUMN_NAMES = Object.keys(COLUMNS) as readonly Column[];
 
-/** Generates docs/reference/job-queues.md. */
+/** Generates docs/results/job-queues.md. */
 export function jobQueuesPage(runs: readonly QueueRun[]): string {
   const sizes = runs.map(({ jobs }) => jobs);
   return `# Job queues compared
@@ -75,7 +75,7 @@ ${COLUMN_NAMES.flatMap((column) => (COLUMNS[column] === '' ? [] : `| ${column} |
 - Kills, pauses and clock skew affect one worker at a time. Partitions and lost replies affect the links from all workers to the store.
 - A job counts as lost if it has not run within 10 s of the last fault. Graphile Worker would run the jobs of a crashed worker after four hours. Losses are not counted after clock skew, which may merely have postponed a job.
 - Labrys records the end of an attempt to run a job at the scheduled time, even if the worker is paused. A job that another worker picks up during a long pause therefore counts as duplicated, not as overlapping.
-- These tests shorten each queue's lease (the time for which a worker may hold a job) to a few seconds. Each system's README lists the settings, and [the list of bugs](../bugs-found.md) explains the violations.
+- These tests shorten each queue's lease (the time for which a worker may hold a job) to a few seconds. Each system's README lists the settings, and [the list of bugs](bugs-found.md) explains the violations.
 
 \`npm run docs:queues\` repeats every run and regenerates this page. \`npm run docs:queues -- pg-boss kill\` repeats only the runs that match those words.
 The raw results are in [job-queues.jsonl](job-queues.jsonl), and the runs are defined in [job-queues-rows.ts](../../test/reference/job-queues-rows.ts).

@@ -1,4 +1,4 @@
-/** The rows and columns of docs/reference/job-queues.md. After adding a row, run `npm run docs:queues -- SYSTEM`. */
+/** The rows and columns of docs/results/job-queues.md. After adding a row, run `npm run docs:queues -- SYSTEM`. */
 
 export interface Row {
   /** The name of a built-in system, or the path of a system's file relative to the root of the repository. */

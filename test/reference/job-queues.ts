@@ -1,5 +1,5 @@
 /**
- * `npm run docs:queues -- [--missing] [--results FOLDER] [WORD…]` runs the cells of docs/reference/job-queues.md whose
+ * `npm run docs:queues -- [--missing] [--results FOLDER] [WORD…]` runs the cells of docs/results/job-queues.md whose
  * row and column contain all of the given keywords, and then rewrites the page. `--missing` skips the cells that
  * already have a result. The command needs Redis, PostgreSQL and the queues' packages, and takes about half a minute
  * per cell.
@@ -93,5 +93,5 @@ function record(run: QueueRun): void {
   const all = [run, ...recordedQueueRuns()];
   const runs = cells.flatMap((cell) => all.find(({ test }) => test === cell.test) ?? []);
   writeFileSync(queueRunsFile, runs.map((one) => `${JSON.stringify(one)}\n`).join(''));
-  writeFileSync(join(root, 'docs/reference/job-queues.md'), jobQueuesPage(runs));
+  writeFileSync(join(root, 'docs/results/job-queues.md'), jobQueuesPage(runs));
 }

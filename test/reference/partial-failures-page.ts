@@ -1,4 +1,4 @@
-/** Generates the table in docs/reference/partial-failures.md from the recorded runs. */
+/** Generates the table in docs/results/partial-failures.md from the recorded runs. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -33,7 +33,7 @@ export interface FailureRun {
   readonly what: string;
 }
 
-export const failureRunsFile = join(import.meta.dirname, '../../docs/reference/partial-failures.jsonl');
+export const failureRunsFile = join(import.meta.dirname, '../../docs/results/partial-failures.jsonl');
 
 export const failureRuns = (): readonly FailureRun[] =>
   readFileSync(failureRunsFile, 'utf8')

@@ -12,7 +12,7 @@ export interface PlatformRun {
   readonly results: readonly { readonly what: string; readonly works: boolean }[];
 }
 
-export const RECORDS = new URL('../../docs/reference/platforms.jsonl', import.meta.url);
+export const RECORDS = new URL('../../docs/results/platforms.jsonl', import.meta.url);
 
 export const recordedPlatforms = (): readonly PlatformRun[] =>
   readFileSync(RECORDS, 'utf8')
@@ -26,7 +26,7 @@ const UNTESTED = [
   'Docker with `userns-remap`, or at an `ssh://` address',
   'An enforcing AppArmor or SELinux policy',
   'Container engines on arm64',
-  '[macOS and Windows](runtimes.md#macos-and-windows)',
+  '[macOS and Windows](../reference/runtimes.md#macos-and-windows)',
 ];
 
 function row({ name, about, imitation, version, day, results }: PlatformRun): string {
@@ -36,7 +36,7 @@ function row({ name, about, imitation, version, day, results }: PlatformRun): st
   return `| ${about} | ${imitation ? 'imitated' : 'run'} | ${version} | ${result} | ${day} | \`${name}\` |`;
 }
 
-/** Generates docs/reference/platforms.md from the recorded results. */
+/** Generates docs/results/platforms.md from the recorded results. */
 export function platformsPage(runs: readonly PlatformRun[]): string {
   const byChecks = Map.groupBy(runs, ({ results }) => results.map(({ what }) => what).join('; '));
   const checks = [...byChecks].map(

@@ -59,7 +59,7 @@ const PublishedBug = v.strictObject({
 });
 export type PublishedBug = v.InferOutput<typeof PublishedBug>;
 
-export const dataFile = new URL('../../docs/reference/published-bugs.json', import.meta.url);
+export const dataFile = new URL('../../docs/results/published-bugs.json', import.meta.url);
 
 /** Reads the list of bugs. Throws if an entry is malformed. */
 export const publishedBugs = (): readonly PublishedBug[] =>

@@ -20,7 +20,7 @@ import { publishedBugsPage } from './published-bugs-page.ts';
 import config from './published-bugs.config.ts';
 
 test('the page of published bugs is up to date; `npm run docs` writes it', () => {
-  const file = new URL('../../docs/reference/published-bugs.md', import.meta.url);
+  const file = new URL('../../docs/results/published-bugs.md', import.meta.url);
   expect(readFileSync(file, 'utf8')).toBe(publishedBugsPage(publishedBugs()));
 });
 

@@ -1,6 +1,6 @@
 import { type PublishedBug, type Run, testOf } from './published-bugs-data.ts';
 
-/** Generates docs/reference/published-bugs.md. */
+/** Generates docs/results/published-bugs.md. */
 export function publishedBugsPage(bugs: readonly PublishedBug[]): string {
   const { sought = [], missed = [] } = Object.groupBy(bugs, (bug) => (bug.missed ? 'missed' : 'sought'));
   return `# Published bugs

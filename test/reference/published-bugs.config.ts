@@ -1,5 +1,5 @@
 /**
- * The nightly configuration for docs/reference/published-bugs.md. Each affected version must show the anomaly that
+ * The nightly configuration for docs/results/published-bugs.md. Each affected version must show the anomaly that
  * identifies its bug, and each fixed version must pass, apart from the anomaly in its `fixedAlsoShows`. To test only some bugs, set the environment variable `BUGS` to
  * their IDs, separated by commas.
  */

@@ -1,6 +1,6 @@
 /**
  * `npm run docs:bugs -- ID [--seeds 1,2,3] [--only affected|fixed] [--results DIR]` measures one bug of
- * docs/reference/published-bugs.json, and regenerates the page. A new run replaces an earlier run of the same version and
+ * docs/results/published-bugs.json, and regenerates the page. A new run replaces an earlier run of the same version and
  * seed. A run is recorded for every bug that has the same command. After changing the arguments of a bug, delete its
  * runs. The command fails if a fixed version does not pass.
  */
@@ -107,5 +107,5 @@ function record(test: string, result: Result, run: Pick<Run, 'version' | 'seed' 
       : bug,
   );
   writeFileSync(dataFile, `${JSON.stringify(bugs, undefined, 2)}\n`);
-  writeFileSync(join(root, 'docs/reference/published-bugs.md'), publishedBugsPage(bugs));
+  writeFileSync(join(root, 'docs/results/published-bugs.md'), publishedBugsPage(bugs));
 }

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { formatCount } from '../../harness/report/format.ts';
 import { argumentsOf, type Column, MODELS, type Row, ROWS } from './sessions-rows.ts';
 
-/** The result of one test run for the page docs/reference/session-guarantees.md. */
+/** The result of one test run for the page docs/results/session-guarantees.md. */
 export interface SessionsRun {
   /** The arguments of `labrys test`, which also identify the test. See {@link argumentsOf}. */
   readonly test: string;
@@ -13,7 +13,7 @@ export interface SessionsRun {
   readonly verdicts: Readonly<Record<Column, 'held' | 'violated' | 'undecided'>>;
 }
 
-export const runsFile = new URL('../../docs/reference/session-guarantees.jsonl', import.meta.url);
+export const runsFile = new URL('../../docs/results/session-guarantees.jsonl', import.meta.url);
 
 export const recordedRuns = (): readonly SessionsRun[] =>
   readFileSync(runsFile, 'utf8')
@@ -21,7 +21,7 @@ export const recordedRuns = (): readonly SessionsRun[] =>
     .filter((line) => line !== '')
     .map((line) => JSON.parse(line) as SessionsRun);
 
-/** Generates docs/reference/session-guarantees.md. */
+/** Generates docs/results/session-guarantees.md. */
 export function sessionsPage(runs: readonly SessionsRun[]): string {
   const sections = [...Map.groupBy(ROWS, ({ system }) => system)].map(([system, rows]) =>
     sectionOf(system, rows, runs),

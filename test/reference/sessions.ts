@@ -1,6 +1,6 @@
 /**
  * `npm run docs:sessions -- [--runs N] [--add] [--results FOLDER] [WORD…]` runs the rows of
- * docs/reference/session-guarantees.md that contain all of the given keywords, N times each (3 by default). The new
+ * docs/results/session-guarantees.md that contain all of the given keywords, N times each (3 by default). The new
  * runs replace a row's earlier runs, or are added to them with `--add`. The command fails if a guarantee is violated or
  * a run has no verdict. It needs Docker and the products' binaries, and takes about a minute per run.
  */
@@ -113,5 +113,5 @@ function record(run: SessionsRun, { replaces }: { readonly replaces: boolean }):
   const all = [...recordedRuns().filter(({ test }) => !replaces || test !== run.test), run];
   const runs = ROWS.flatMap((row) => all.filter(({ test }) => test === argumentsOf(row)));
   writeFileSync(runsFile, runs.map((one) => `${JSON.stringify(one)}\n`).join(''));
-  writeFileSync(join(root, 'docs/reference/session-guarantees.md'), sessionsPage(runs));
+  writeFileSync(join(root, 'docs/results/session-guarantees.md'), sessionsPage(runs));
 }

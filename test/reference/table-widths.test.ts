@@ -2,7 +2,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-const directory = join(import.meta.dirname, '../../docs/reference');
+const directory = join(import.meta.dirname, '../../docs');
 
 /** About the number of characters that fit across a rendered page on GitHub. */
 const PAGE_WIDTH = 110;
@@ -25,11 +25,14 @@ function narrowestWidth(table: string): number {
   return widths.reduce((sum, width) => sum + width + PADDING, 0);
 }
 
-test.each(globSync('*.md', { cwd: directory }))('the tables of %s fit on a screen', (file) => {
-  const tables = readFileSync(join(directory, file), 'utf8').match(/(^\|.*\n)+/gm) ?? [];
-  for (const table of tables) {
-    const [header = ''] = table.split('\n');
-    expect(header.split('|').length - 2, header).toBeLessThanOrEqual(MAX_COLUMNS);
-    expect(narrowestWidth(table), header).toBeLessThanOrEqual(PAGE_WIDTH);
-  }
-});
+test.each(globSync('{reference,results}/*.md', { cwd: directory }))(
+  'the tables of %s fit on a screen',
+  (file) => {
+    const tables = readFileSync(join(directory, file), 'utf8').match(/(^\|.*\n)+/gm) ?? [];
+    for (const table of tables) {
+      const [header = ''] = table.split('\n');
+      expect(header.split('|').length - 2, header).toBeLessThanOrEqual(MAX_COLUMNS);
+      expect(narrowestWidth(table), header).toBeLessThanOrEqual(PAGE_WIDTH);
+    }
+  },
+);

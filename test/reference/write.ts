@@ -1,4 +1,4 @@
-/** `npm run docs` writes the reference pages that are generated from the code. */
+/** `npm run docs` writes the pages that are generated from the code and from recorded measurements. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { allFaults } from '../../harness/plan/fault-support.ts';
@@ -15,23 +15,23 @@ import { publishedBugsPage } from './published-bugs-page.ts';
 import { recordedRuns, sessionsPage } from './sessions-page.ts';
 import { swarmsPage } from './swarms-page.ts';
 
-const current = (name: string): string =>
-  readFileSync(join(import.meta.dirname, '../../docs/reference', name), 'utf8');
+const docs = join(import.meta.dirname, '../../docs');
+const current = (name: string): string => readFileSync(join(docs, name), 'utf8');
 
 const pages = {
-  'catalog.md': catalogPage(),
-  'crashes.md': withCrashTable(current('crashes.md')),
-  'faults.md': page(await allFaults(), await allRuntimes(), measured),
-  'errors.md': errorsPage(errorRuns),
-  'job-queues.md': jobQueuesPage(recordedQueueRuns()),
-  'partial-failures.md': withFailureTable(current('partial-failures.md')),
-  'platforms.md': platformsPage(recordedPlatforms()),
-  'published-bugs.md': publishedBugsPage(publishedBugs()),
-  'session-guarantees.md': sessionsPage(recordedRuns()),
-  'swarms.md': swarmsPage(),
+  'results/catalog.md': catalogPage(),
+  'reference/crashes.md': withCrashTable(current('reference/crashes.md')),
+  'reference/faults.md': page(await allFaults(), await allRuntimes(), measured),
+  'results/errors.md': errorsPage(errorRuns),
+  'results/job-queues.md': jobQueuesPage(recordedQueueRuns()),
+  'results/partial-failures.md': withFailureTable(current('results/partial-failures.md')),
+  'results/platforms.md': platformsPage(recordedPlatforms()),
+  'results/published-bugs.md': publishedBugsPage(publishedBugs()),
+  'results/session-guarantees.md': sessionsPage(recordedRuns()),
+  'reference/swarms.md': swarmsPage(),
 };
 for (const [name, text] of Object.entries(pages)) {
-  const file = join(import.meta.dirname, '../../docs/reference', name);
+  const file = join(docs, name);
   writeFileSync(file, text);
   process.stdout.write(`wrote ${file}\n`);
 }

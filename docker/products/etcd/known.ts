@@ -65,7 +65,7 @@ export const known: readonly KnownProblem[] = [
   {
     signature: EXITS,
     reason: 'After a single failed write to its log, a member can reject that log, and never starts again.',
-    issue: 'docs/bugs-found.md#new',
+    issue: 'docs/results/bugs-found.md#new',
     when: { after: ['disk-error', 'disk-full'], message: ['crc mismatch'] },
   },
   {

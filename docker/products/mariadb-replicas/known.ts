@@ -9,7 +9,7 @@ export const known: readonly KnownProblem[] = [
     ),
     reason:
       'A new primary reuses the sequence numbers of the writes that a failover has lost, so a session’s token does not reveal the loss.',
-    issue: 'docs/reference/session-guarantees.md',
+    issue: 'docs/results/session-guarantees.md',
     when: { during: ['leader change'] },
   },
 ];

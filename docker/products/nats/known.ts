@@ -88,14 +88,14 @@ export const known: readonly KnownProblem[] = [
     ],
     reason:
       'After a change of leader, the replicas of a stream can diverge, and some of them then lack or repeat messages.',
-    issue: 'docs/bugs-found.md#new',
+    issue: 'docs/results/bugs-found.md#new',
     when: { versions: ['2.9.10', '2.10.27'], during: ['leader change'] },
   },
   {
     signature: ['*/stored data/wrong stored data', '*/no verdict/errors that no fault explains'],
     reason:
       'After a change of leader, the replicas of a stream can diverge, and some of them then lack or repeat messages.',
-    issue: 'docs/bugs-found.md#new',
+    issue: 'docs/results/bugs-found.md#new',
     when: {
       versions: ['2.9.10', '2.10.27'],
       after: ['leader change'],

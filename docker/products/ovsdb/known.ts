@@ -11,7 +11,7 @@ export const known: readonly KnownProblem[] = [
     ],
     reason:
       'If the leader is replaced while a transaction is in progress, the transaction can be executed twice.',
-    issue: 'docs/bugs-found.md#new',
+    issue: 'docs/results/bugs-found.md#new',
     when: { during: ['leader change'] },
   },
   {

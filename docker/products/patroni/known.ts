@@ -21,7 +21,7 @@ export const known: readonly KnownProblem[] = [
     ],
     reason:
       'A new primary advances past the log position of a session even if a failover has lost that session’s write.',
-    issue: 'docs/reference/session-guarantees.md',
+    issue: 'docs/results/session-guarantees.md',
     when: { during: ['leader change'], options: { replication: ['asynchronous'] } },
   },
   {

@@ -4,13 +4,13 @@ export const known: readonly KnownProblem[] = [
   {
     signature: '*/jobs/reordered jobs',
     reason: 'A strict FIFO queue runs the jobs of one batch in random order.',
-    issue: 'docs/bugs-found.md#new',
+    issue: 'docs/results/bugs-found.md#new',
     when: { message: ['in the same batch'] },
   },
   {
     signature: ['*/jobs/cancelled job ran', '*/no verdict/jobs'],
     reason: 'Canceling a job has no effect if an attempt to run the job is failing at the same moment.',
-    issue: 'docs/bugs-found.md#new',
+    issue: 'docs/results/bugs-found.md#new',
     when: { message: ['although it had been cancelled'] },
   },
   {

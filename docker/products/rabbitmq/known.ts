@@ -5,7 +5,7 @@ export const known: readonly KnownProblem[] = [
     signature: ['*/recovery', '*/no verdict/recovery', '*/no verdict/could not run', '*/crash'],
     reason:
       'A node does not sync its feature flags, so it fails to start after a power failure soon after its first start.',
-    issue: 'docs/bugs-found.md#new',
+    issue: 'docs/results/bugs-found.md#new',
     when: { after: ['power-failure', 'torn-writes', 'lost-names'], message: ['case_clause,{ok,[]}'] },
   },
 ];

@@ -79,7 +79,7 @@ export const known: readonly KnownProblem[] = [
   {
     signature: ['*/recovery', '*/no verdict/recovery', '*/no verdict/errors that no fault explains'],
     reason: 'After a single failed disk sync, a primary rejects writes until it is restarted.',
-    issue: 'docs/bugs-found.md#new',
+    issue: 'docs/results/bugs-found.md#new',
     when: { after: ['disk-error'], message: ['MISCONF Errors writing to the AOF file'] },
   },
 ];

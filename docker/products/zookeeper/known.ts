@@ -24,7 +24,7 @@ export const known: readonly KnownProblem[] = [
     signature: LOSSES,
     reason:
       'A full disk leaves part of a record in the transaction log, and at its next start the server ignores everything behind it.',
-    issue: 'docs/bugs-found.md#new',
+    issue: 'docs/results/bugs-found.md#new',
     when: { after: ['disk-full'] },
   },
   {
@@ -38,7 +38,7 @@ export const known: readonly KnownProblem[] = [
     signature: ['*/crash', '*/recovery', '*/no verdict/recovery', '*/no verdict/could not run'],
     reason:
       'A server does not sync its snapshots, so it may never start again after a power failure soon after its first start.',
-    issue: 'docs/bugs-found.md#new',
+    issue: 'docs/results/bugs-found.md#new',
     when: {
       after: ['power-failure', 'torn-writes', 'lost-names'],
       message: ['No snapshot found', 'Unable to load database on disk'],

@@ -1,4 +1,4 @@
-// Tests several job queues and a durable execution engine with the `jobs` workload. See docs/bugs-found.md.
+// Tests several job queues and a durable execution engine with the `jobs` workload. See docs/results/bugs-found.md.
 import { join } from 'node:path';
 import { jobQueue } from 'labrys/job-queue';
 import { LIBRARIES } from './libraries.mjs';

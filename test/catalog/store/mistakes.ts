@@ -3,7 +3,7 @@
  * variants.
  */
 
-/** The mistakes that the store can make. Their descriptions appear in docs/reference/catalog.md. */
+/** The mistakes that the store can make. Their descriptions appear in docs/results/catalog.md. */
 export const MISTAKES = {
   lose: 'The primary acknowledges a write but discards it.',
   twice: 'The primary executes a write again up to 600 ms later, as if the request had been duplicated.',

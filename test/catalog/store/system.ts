@@ -1,4 +1,4 @@
-/** The reference store as a system for `labrys test`. docs/reference/catalog.md explains its options. */
+/** The reference store as a system for `labrys test`. docs/results/catalog.md explains its options. */
 import { NotApplied, type Call, type ClientBinding } from 'labrys';
 import { kitClient, kitSystem } from 'labrys/kit/system';
 import { loadWorkload } from '../../../harness/plan/plugins.ts';

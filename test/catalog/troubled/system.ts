@@ -1,4 +1,4 @@
-/** The troubled store as a system for `labrys test`. docs/reference/catalog.md explains the option `trouble`. */
+/** The troubled store as a system for `labrys test`. docs/results/catalog.md explains the option `trouble`. */
 import {
   defineSystem,
   NotApplied,
