@@ -1,4 +1,7 @@
+import { readFileSync } from 'node:fs';
+import { fileURLToPath } from 'node:url';
 import { stripVTControlCharacters } from 'node:util';
+import { execa } from 'execa';
 import { expect, test } from 'vitest';
 import { allFaults, kindOfFault } from '../plan/fault-support.ts';
 import { namesOf } from '../plan/plugins.ts';
@@ -6,6 +9,30 @@ import { longFlag, OPTION_GROUPS, OPTIONS } from '../plan/test-options.ts';
 import { describeFindings } from './commands/doctor.ts';
 import { kindOfSystem, PRODUCTS } from './system-kinds.ts';
 import { addCommonOptions, AIMING_FAULTS, testCommand } from './test-command.ts';
+
+test('`labrys --help` groups the commands in the same order as the reference page', async () => {
+  const { stdout } = await execa(process.execPath, [
+    fileURLToPath(new URL('bin.js', import.meta.url)),
+    '--help',
+  ]);
+  // The groups follow the usage, the description and the options.
+  const groups = stdout
+    .split('\n\n')
+    .slice(3)
+    .map((text) => [text.split(':')[0], ...(text.match(/(?<=^ {2})[a-z]+/gm) ?? [])]);
+  expect(groups).toEqual([
+    ['Start', 'demo', 'init', 'doctor', 'list'],
+    ['Test', 'test', 'try', 'errors', 'maelstrom'],
+    ['After a violation', 'shrink', 'retest', 'replay'],
+    ['Results', 'check', 'report', 'serve', 'export'],
+    ['Nightly runs', 'nightly', 'merge'],
+    ['Other', 'clean', 'complete', 'help'],
+  ]);
+
+  const page = readFileSync(new URL('../../docs/reference/command-line.md', import.meta.url), 'utf8');
+  const rows = groups.map(([heading, ...names]) => `| ${heading} | \`${names.join('`, `')}\` |`);
+  expect(page.replaceAll(/\[([^\]]*)\]\([^)]*\)/g, '$1')).toContain(rows.join('\n'));
+});
 
 test('`labrys test --help` lists every option once, in its group, and explains how to aim a fault', () => {
   let help = '';

@@ -22,6 +22,8 @@ const ON_CHANGE =
 const REPORT_URL =
   'the URL at which the results directory is published, for use in links (default: the CI job)';
 
+const HELP_COMMAND = ['help [command]', 'Show the help for a command.'] as const;
+
 /** Executes a command line and returns the exit code. Results go to stdout, and progress goes to stderr. */
 export async function run(words: readonly string[]): Promise<number> {
   const argv = withMaelstromCommand(words);
@@ -32,7 +34,6 @@ export async function run(words: readonly string[]): Promise<number> {
     )
     .version(versionOf(), '--version', 'print the version number')
     .helpOption('-h, --help', 'show this help')
-    .helpCommand('help [command]', 'Show the help for a command.')
     .exitOverride()
     .configureOutput({ writeOut: printOut, writeErr: printError, outputError: () => {} });
   // Each command is loaded only when it is used, because loading all of them takes longer than checking a small file.
@@ -41,16 +42,48 @@ export async function run(words: readonly string[]): Promise<number> {
     async (...args: Args): Promise<void> => {
       exitCode = await (await load())(...args);
     };
+
+  // The help lists the commands in this order, which is the order in which a user needs them.
+  program.commandsGroup('Start:');
+  program
+    .command('demo')
+    .summary('Watch Labrys find a bug in Raft.')
+    .description('Find a seeded bug in Raft, then watch the correct version pass.')
+    .action(action(async () => (await import('./commands/demo.ts')).demo));
+
+  program
+    .command('init')
+    .summary('Write an example test to start from.')
+    .description('Write an example test to start from, and print the command that finds its seeded bug.')
+    .argument('[kind]', 'http, image, maelstrom, kit, or the path of your compose file (default: ask)')
+    .option('--to <dir>', 'the directory to write the files to', 'labrys')
+    .action(action(async () => (await import('./commands/init.ts')).init));
+
+  program
+    .command('doctor')
+    .summary('Check what this machine supports.')
+    .description(
+      'Check which runtimes and faults work on this machine, and look for leftovers from earlier runs.',
+    )
+    .action(action(async () => (await import('./commands/doctor.ts')).doctor));
+
+  program
+    .command('list')
+    .summary('List systems, workloads, models and faults.')
+    .description(
+      'List systems, workloads, consistency models, faults or recorded runs, or describe one of them in detail.',
+    )
+    .argument(
+      '[what]',
+      'systems, workloads, models, faults, runs, or a name such as raft (default: all names)',
+    )
+    .action(action(async () => (await import('./commands/list.ts')).list));
+
+  program.commandsGroup('Test:');
   program.addCommand(
     testCommand()
       .copyInheritedSettings(program)
       .action(action(async () => (await import('./commands/test.ts')).test)),
-  );
-
-  program.addCommand(
-    errorsCommand()
-      .copyInheritedSettings(program)
-      .action(action(async () => (await import('./commands/errors.ts')).errors)),
   );
 
   program
@@ -64,14 +97,98 @@ export async function run(words: readonly string[]): Promise<number> {
     .addOption(flagOf('options'))
     .action(action(async () => (await import('./commands/try.ts')).tryApplication));
 
-  program
-    .command('init')
-    .summary('Write an example test to start from.')
-    .description('Write an example test to start from, and print the command that finds its seeded bug.')
-    .argument('[kind]', 'http, image, maelstrom, kit, or the path of your compose file (default: ask)')
-    .option('--to <dir>', 'the directory to write the files to', 'labrys')
-    .action(action(async () => (await import('./commands/init.ts')).init));
+  program.addCommand(
+    errorsCommand()
+      .copyInheritedSettings(program)
+      .action(action(async () => (await import('./commands/errors.ts')).errors)),
+  );
 
+  const maelstrom = program
+    .command('maelstrom')
+    .summary('Run a test with the same arguments as Maelstrom.')
+    .description(
+      'Run a test with the same arguments as Maelstrom, as in `maelstrom test -w echo --bin ./echo.py`.',
+    )
+    .helpCommand(...HELP_COMMAND);
+  maelstrom.addCommand(
+    addCommonOptions(maelstromTestCommand())
+      .copyInheritedSettings(program)
+      .action(action(async () => (await import('./commands/maelstrom.ts')).maelstromTest)),
+  );
+
+  program.commandsGroup('After a violation:');
+  program
+    .command('shrink')
+    .summary('Reduce a violation to a minimal test.')
+    .description(
+      'Find the smallest test that still reproduces a run’s violation. On real nodes, also measure which fault causes it, and print a regression test.',
+    )
+    .argument('<run>', 'a run’s directory in results/')
+    .option(
+      '--budget <duration>',
+      'the time limit (default: on real nodes, 5m if a simple test has shown the violation during its load, and otherwise 30m; no limit in the simulation)',
+    )
+    .option('--yes', TRUST)
+    .action(action(async () => (await import('./commands/shrink.ts')).shrink));
+
+  program
+    .command('retest')
+    .summary('Find out whether a violation has been fixed.')
+    .description(
+      'Repeat a failing test on the current code, as often as its failure rate requires, and say whether the violation is still there.',
+    )
+    .argument('<run>', 'a run’s directory in results/, preferably the result of `labrys shrink`')
+    .option('--budget <duration>', 'the time limit (default: none)')
+    .option('--yes', TRUST)
+    .action(action(async () => (await import('./commands/shrink.ts')).retest));
+
+  program
+    .command('replay')
+    .summary('Replay a virtual machine run exactly.')
+    .description(
+      'Replay a --runtime vm run exactly and compare the replay with the original, or open a shell at any point in the run.',
+    )
+    .argument('<run>', 'a run’s directory in results/')
+    .option(
+      '--until <moment>',
+      'stop the nodes at a given time (6.7s) or when a given operation ends (412), and open a shell in the virtual machine',
+    )
+    .option('--yes', TRUST)
+    .action(action(async () => (await import('./commands/replay.ts')).replay));
+
+  program.commandsGroup('Results:');
+  program.addCommand(
+    checkCommand()
+      .copyInheritedSettings(program)
+      .action(action(async () => check)),
+  );
+
+  program
+    .command('report')
+    .description('Regenerate the reports of recorded runs.')
+    .argument('[runs...]', 'directories of runs in results/ (default: all runs)')
+    .action(action(async () => (await import('./commands/report.ts')).report));
+
+  program
+    .command('serve')
+    .summary('Browse the results in a web browser.')
+    .description('Serve the results as web pages, including runs in progress. Only this machine can connect.')
+    .option('--port <n>', 'the port on 127.0.0.1, or 0 for any free port', '4711')
+    .action(action(async () => (await import('./commands/serve.ts')).serve));
+
+  program
+    .command('export')
+    .summary('Export a run’s history as EDN.')
+    .description('Export a run’s history as EDN, for use with Jepsen, Knossos and Elle.')
+    .argument('<run>', 'a run’s directory in results/')
+    .option(
+      '--key <key>',
+      'export only the operations on this key, and leave out the key itself, as Knossos expects',
+    )
+    .option('--to <file>', 'the output file (default: history.edn in the run’s directory)')
+    .action(action(async () => (await import('./commands/export.ts')).exportHistory));
+
+  program.commandsGroup('Nightly runs:');
   program
     .command('nightly')
     .summary('Run many tests and report what changed.')
@@ -115,96 +232,7 @@ export async function run(words: readonly string[]): Promise<number> {
     .option('--report-url <url>', REPORT_URL)
     .action(action(async () => (await import('./commands/nightly.ts')).merge));
 
-  program
-    .command('shrink')
-    .summary('Reduce a violation to a minimal test.')
-    .description(
-      'Find the smallest test that still reproduces a run’s violation. On real nodes, also measure which fault causes it, and print a regression test.',
-    )
-    .argument('<run>', 'a run’s directory in results/')
-    .option(
-      '--budget <duration>',
-      'the time limit (default: on real nodes, 5m if a simple test has shown the violation during its load, and otherwise 30m; no limit in the simulation)',
-    )
-    .option('--yes', TRUST)
-    .action(action(async () => (await import('./commands/shrink.ts')).shrink));
-
-  program
-    .command('retest')
-    .summary('Find out whether a violation has been fixed.')
-    .description(
-      'Repeat a failing test on the current code, as often as its failure rate requires, and say whether the violation is still there.',
-    )
-    .argument('<run>', 'a run’s directory in results/, preferably the result of `labrys shrink`')
-    .option('--budget <duration>', 'the time limit (default: none)')
-    .option('--yes', TRUST)
-    .action(action(async () => (await import('./commands/shrink.ts')).retest));
-
-  program
-    .command('replay')
-    .summary('Replay a virtual machine run exactly.')
-    .description(
-      'Replay a --runtime vm run exactly and compare the replay with the original, or open a shell at any point in the run.',
-    )
-    .argument('<run>', 'a run’s directory in results/')
-    .option(
-      '--until <moment>',
-      'stop the nodes at a given time (6.7s) or when a given operation ends (412), and open a shell in the virtual machine',
-    )
-    .option('--yes', TRUST)
-    .action(action(async () => (await import('./commands/replay.ts')).replay));
-
-  program.addCommand(
-    checkCommand()
-      .copyInheritedSettings(program)
-      .action(action(async () => check)),
-  );
-
-  program
-    .command('report')
-    .description('Regenerate the reports of recorded runs.')
-    .argument('[runs...]', 'directories of runs in results/ (default: all runs)')
-    .action(action(async () => (await import('./commands/report.ts')).report));
-
-  program
-    .command('serve')
-    .summary('Browse the results in a web browser.')
-    .description('Serve the results as web pages, including runs in progress. Only this machine can connect.')
-    .option('--port <n>', 'the port on 127.0.0.1, or 0 for any free port', '4711')
-    .action(action(async () => (await import('./commands/serve.ts')).serve));
-
-  program
-    .command('export')
-    .summary('Export a run’s history as EDN.')
-    .description('Export a run’s history as EDN, for use with Jepsen, Knossos and Elle.')
-    .argument('<run>', 'a run’s directory in results/')
-    .option(
-      '--key <key>',
-      'export only the operations on this key, and leave out the key itself, as Knossos expects',
-    )
-    .option('--to <file>', 'the output file (default: history.edn in the run’s directory)')
-    .action(action(async () => (await import('./commands/export.ts')).exportHistory));
-
-  program
-    .command('list')
-    .summary('List systems, workloads, models and faults.')
-    .description(
-      'List systems, workloads, consistency models, faults or recorded runs, or describe one of them in detail.',
-    )
-    .argument(
-      '[what]',
-      'systems, workloads, models, faults, runs, or a name such as raft (default: all names)',
-    )
-    .action(action(async () => (await import('./commands/list.ts')).list));
-
-  program
-    .command('doctor')
-    .summary('Check what this machine supports.')
-    .description(
-      'Check which runtimes and faults work on this machine, and look for leftovers from earlier runs.',
-    )
-    .action(action(async () => (await import('./commands/doctor.ts')).doctor));
-
+  program.commandsGroup('Other:');
   program
     .command('clean')
     .summary('Remove what killed runs left behind.')
@@ -216,25 +244,9 @@ export async function run(words: readonly string[]): Promise<number> {
     .option('--force', 'also stop runs that are in progress')
     .action(action(async () => (await import('./commands/clean.ts')).clean));
 
-  program
-    .command('demo')
-    .summary('Watch Labrys find a bug in Raft.')
-    .description('Find a seeded bug in Raft, then watch the correct version pass.')
-    .action(action(async () => (await import('./commands/demo.ts')).demo));
-
-  for (const command of program.commands) addCommonOptions(command);
-  const maelstrom = program
-    .command('maelstrom')
-    .summary('Run a test with the same arguments as Maelstrom.')
-    .description(
-      'Run a test with the same arguments as Maelstrom, as in `maelstrom test -w echo --bin ./echo.py`.',
-    );
-  maelstrom.addCommand(
-    addCommonOptions(maelstromTestCommand())
-      .copyInheritedSettings(program)
-      .action(action(async () => (await import('./commands/maelstrom.ts')).maelstromTest)),
-  );
+  for (const command of program.commands) if (command !== maelstrom) addCommonOptions(command);
   addCompletion(program);
+  program.helpCommand(...HELP_COMMAND);
 
   try {
     // Skip this check during shell completion, where the arguments are still incomplete.
