@@ -10,9 +10,8 @@ This page shows whether \`--nemesis swarm\` rediscovers bugs that others have pu
 | bugs | tried | found |
 |---|---|---|
 | [Known when we designed the swarm](#known-bugs) | ${bugs.length} | ${sought.length} |
-| [Not known, in the first blind trial](blind-trials.md#the-first-trial) | 12 | 0 |
-| [Chosen by somebody else, in the second blind trial](blind-trials.md#the-second-trial) | 10 | 0 |
-| [Chosen by somebody else, in the third blind trial](blind-trials.md#the-third-trial) | 10 | 2 |
+| [Chosen by somebody else, in the latest blind trial](blind-trials.md#bugs-of-databases) | 10 | 2 |
+| Not known, in two earlier blind trials | 22 | 0 |
 
 The first row shows that Labrys can trigger and recognize such bugs. It does not predict how many unknown bugs a swarm finds, because we chose what a swarm varies with those bugs in mind.
 
@@ -21,14 +20,14 @@ The first row shows that Labrys can trigger and recognize such bugs. It does not
 A swarm found each of the following bugs. [Its command](#commands) adds at most a workload, a model, a topology and an option that avoids another bug, and uses the same faults as every other swarm.
 We added etcd's workload \`watch-cache\` and its form \`txn-with-old-read\` for the bugs that they find. The other ${missed.length} known bugs [were missed](#known-bugs-that-labrys-missed).
 
-| bug | version | seeds that found it | with forms | median time | fixed version |
-|---|---|---|---|---|---|
+| bug | version | runs that found it | fixed version |
+|---|---|---|---|
 ${sought.map(rowOf).join('\n')}
 
-A run counts as finding a bug only if it reports an anomaly that identifies the bug. The time is the median over the runs that found the bug, and covers the whole
-command, from starting the cluster to checking the history. It was measured on two CPU cores that other tests were also using. A seed determines
-the settings and the faults of a run, but not the timing of real nodes, so your results will vary. The swarm was tuned on these bugs, and most runs date from before operations had several forms. The fourth column counts only the later runs. The table omits most runs
-from before that tuning, although some of its misses date from then. The column *fixed version* says *none* if we know of no version that can be installed and passes the command.
+A run counts as finding a bug only if it reports an anomaly that identifies the bug. The swarm was tuned on these bugs, and the third column counts only
+recent runs, in which operations had several forms. Those are too few to show how reliably a bug is found. A seed determines the settings and the faults of a run,
+but not the timing of real nodes, so your results will vary. [The benchmarks](benchmarks.md#swarms-on-real-nodes) show how long a search takes.
+The column *fixed version* says *none* if we know of no version that can be installed and passes the command.
 
 ## Commands
 
@@ -51,18 +50,12 @@ records the runs in [published-bugs.json](published-bugs.json), and regenerates 
 }
 
 function rowOf(bug: PublishedBug): string {
-  const runs = runsOn(bug, bug.affected);
+  const runs = runsOn(bug, bug.affected).filter(({ beforeForms }) => !beforeForms);
   const found = runs.filter(({ outcome }) => outcome === 'found');
-  const share = (some: readonly Run[]): string =>
-    some.length === 0
-      ? 'not measured'
-      : `${some.filter((run) => found.includes(run)).length} of ${some.length}`;
   const cells = [
     `[${bug.name}](${bug.source})`,
     `${bug.system} ${bug.affected}`,
-    share(runs),
-    share(runs.filter(({ beforeForms }) => !beforeForms)),
-    found.length === 0 ? '' : `${Math.round(median(found.map(({ seconds }) => seconds)))} s`,
+    runs.length === 0 ? 'not measured' : `${found.length} of ${runs.length}`,
     bug.fixed === undefined ? 'none' : `${bug.fixed}: ${describeControls(runsOn(bug, bug.fixed))}`,
   ];
   return `| ${cells.join(' | ')} |`;
@@ -101,9 +94,3 @@ npx labrys test ${testOf(bug, bug.affected).replace(/(?<=swarm) (?=.)/, ' \\\n  
 
 const runsOn = ({ runs }: PublishedBug, version: string): readonly Run[] =>
   runs.filter((run) => run.version === version);
-
-function median(values: readonly number[]): number {
-  const sorted = values.toSorted((a, b) => a - b);
-  const middle = (sorted.length - 1) / 2;
-  return ((sorted[Math.floor(middle)] as number) + (sorted[Math.ceil(middle)] as number)) / 2;
-}
