@@ -1,7 +1,7 @@
 /**
  * Measures, on three idle nodes, how long it takes to inject and confirm each fault, and how long to heal it and
  * confirm the heal. It runs on `local`, or on `docker` with `node bench/faults.ts docker`. `--write` updates the data
- * behind docs/reference/faults.md.
+ * behind docs/results/fault-costs.md.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { findTestEnvironment } from '../harness/provision/docker/testing/test-environment.ts';
@@ -49,7 +49,7 @@ try {
 }
 
 if (process.argv.includes('--write')) {
-  const file = new URL('../docs/reference/fault-costs.json', import.meta.url);
+  const file = new URL('../docs/results/fault-costs.json', import.meta.url);
   const before = JSON.parse(readFileSync(file, 'utf8')) as object;
   writeFileSync(file, `${JSON.stringify({ ...before, [name]: costs }, undefined, 2)}\n`);
 }

@@ -1,5 +1,5 @@
-// Tests npm packages through a common HTTP server. docs/results/bugs-found.md has the commands to install and test them, along
-// with the results.
+// Tests npm packages through a common HTTP server. docs/results/bugs-found.md has the commands to install and test
+// them, along with the results.
 import { join } from 'node:path';
 import { clientFor, defineSystem, NotApplied, type Node } from 'labrys';
 import membership from 'labrys/workloads/membership';

@@ -1,6 +1,7 @@
 /**
  * Reads the reports that languages and their runtimes print when a program fails. Each format is recognized by its
- * exact shape, so a log line that merely mentions a panic is not a report. docs/reference/crashes.md lists the formats.
+ * exact shape, so a log line that merely mentions a panic is not a report. docs/results/crash-reports.md lists the
+ * formats.
  */
 import { stripVTControlCharacters } from 'node:util';
 

@@ -5,7 +5,7 @@ import { CRASH_ROWS } from './rows.ts';
 const MARKER = '<!-- `npm run docs` writes the rest of this page from test/crashes/recorded.json. -->';
 const KINDS = { memory: 'memory error', assertion: 'assertion', stop: 'stop' };
 
-/** Returns docs/reference/crashes.md with an up-to-date table at its end. */
+/** Returns docs/results/crash-reports.md with an up-to-date table at its end. */
 export function withCrashTable(page: string): string {
   const rows = recorded().map((row) => {
     const { toolchain, version, about } = row;

@@ -2,7 +2,7 @@
  * `node test/crashes/record.ts`
  *
  * Runs the programs that fail on purpose, and records what they print in `recorded.json`. It needs all compilers in
- * `programs.ts`, and glog. Run `npm run docs` afterward to update the table in docs/reference/crashes.md.
+ * `programs.ts`, and glog. Run `npm run docs` afterward to update the table in docs/results/crash-reports.md.
  */
 import { execSync, spawnSync } from 'node:child_process';
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs';

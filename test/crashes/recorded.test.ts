@@ -101,6 +101,6 @@ test.each([
 });
 
 test('the table of languages is up to date; `npm run docs` writes it', () => {
-  const page = readFileSync(new URL('../../docs/reference/crashes.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../docs/results/crash-reports.md', import.meta.url), 'utf8');
   expect(page).toBe(withCrashTable(page));
 });

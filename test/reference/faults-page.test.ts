@@ -2,14 +2,19 @@ import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { allFaults, supportOf } from '../../harness/plan/fault-support.ts';
 import { allRuntimes } from '../../harness/plan/select-runtime.ts';
-import { measured, page } from './faults-page.ts';
+import { costsPage, measured, page } from './faults-page.ts';
 
 const faults = await allFaults();
 const all = await allRuntimes();
 
 test('the reference page of faults is up to date; `npm run docs` writes it', async () => {
   const file = new URL('../../docs/reference/faults.md', import.meta.url);
-  expect(readFileSync(file, 'utf8')).toBe(page(faults, all, measured));
+  expect(readFileSync(file, 'utf8')).toBe(page(faults, all));
+});
+
+test('the page of fault costs is up to date; `npm run docs` writes it', () => {
+  const file = new URL('../../docs/results/fault-costs.md', import.meta.url);
+  expect(readFileSync(file, 'utf8')).toBe(costsPage(faults, measured));
 });
 
 test('every fault is supported by a runtime, and documents its probe and its mechanisms', () => {

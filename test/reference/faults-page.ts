@@ -11,15 +11,11 @@ export type Costs = Readonly<Record<string, Readonly<Record<string, readonly [nu
 
 /** The measured times, which `node bench/faults.ts --write` records. */
 export const measured = JSON.parse(
-  readFileSync(new URL('../../docs/reference/fault-costs.json', import.meta.url), 'utf8'),
+  readFileSync(new URL('../../docs/results/fault-costs.json', import.meta.url), 'utf8'),
 ) as Costs;
 
-/** Generates docs/reference/faults.md from the faults, the runtimes and the measured times. */
-export function page(
-  faults: readonly Fault[],
-  runtimes: readonly Omit<Runtime, 'provision'>[],
-  costs: Costs,
-): string {
+/** Generates docs/reference/faults.md from the faults and the runtimes. */
+export function page(faults: readonly Fault[], runtimes: readonly Omit<Runtime, 'provision'>[]): string {
   const capabilities = [...new Set(faults.flatMap(({ needs }) => needs))].toSorted();
   return `# Faults
 
@@ -28,6 +24,7 @@ This page explains how Labrys injects each fault and how it confirms that the fa
 - \`npx labrys list faults\` describes every fault, and \`npx labrys list kill\` shows the variants of one fault.
 - \`npx labrys doctor\` checks which faults work on your machine.
 - [Aim a fault at a service or a link](../how-to/aim-a-fault.md) explains how to choose a fault's target.
+- [Fault costs](../results/fault-costs.md) shows how long it takes to inject and heal each fault.
 
 Every fault is checked by a probe. If the probe cannot confirm it, the run's verdict is \`undecided\`. Labrys undoes all effects of a fault when the
 fault ends, when you press Ctrl-C, and even after the harness has been killed.
@@ -45,13 +42,22 @@ The scenarios ${namesOf(faults.filter((one) => one.forSimulation))} interrupt si
 
 ## Mechanisms
 
-A fault works on every runtime that has the capabilities it needs. This section shows how each runtime provides each capability.
+A fault works on every runtime that has the capabilities it needs. The table shows how the runtimes provide each capability.
 To degrade links, Labrys uses [its own packet shaper](../decisions/0007-packets-are-shaped-in-user-space.md) rather than netem.
 
-${capabilities.map((capability) => mechanisms(capability, runtimes)).join('')}
-## Time to inject and heal
+${table(
+  ['capability', 'lets Labrys', 'on real nodes', 'in the simulation'],
+  capabilities.map((capability) => capabilityRow(capability, runtimes)),
+)}`;
+}
 
-The table shows two times in milliseconds: how long it takes until a probe has confirmed the fault, and how long until a probe has confirmed that it is healed.
+/** Generates docs/results/fault-costs.md from the measured times. */
+export function costsPage(faults: readonly Fault[], costs: Costs): string {
+  return `# Fault costs
+
+<!-- \`npm run docs\` writes this page from fault-costs.json. -->
+
+The table shows two times in milliseconds: how long it takes until a probe has confirmed [a fault](../reference/faults.md), and how long until a probe has confirmed that it is healed.
 Each time is the median of five measurements, with the fault aimed at one of three idle nodes on a machine with two cores (\`npm run bench -- faults\`).
 The probes account for most of the time. Without probes, blocking or restoring any set of links among five nodes takes 0.6 ms (\`npm run bench -- links\`).
 
@@ -79,29 +85,35 @@ function kindSection(kind: string, faults: readonly Fault[]): string {
         .join('; '),
       confirmedBy,
     ]);
-  return `### ${kind}\n\n${table(['fault', 'needs', 'how it is confirmed'], rows)}`;
+  const head = ['fault', 'needs', 'how it is confirmed'];
+  const [probe, ...others] = new Set(rows.map((row) => row[2]));
+  if (rows.length === 1 || others.length > 0) return `### ${kind}\n\n${table(head, rows)}`;
+  const needs = rows.map((row) => row.slice(0, 2));
+  return `### ${kind}\n\nFor all of these faults, ${probe}.\n\n${table(head.slice(0, 2), needs)}`;
 }
 
-/** Returns the list item for a capability, with one line for each group of runtimes that share a mechanism. */
-function mechanisms(capability: Capability, runtimes: readonly Omit<Runtime, 'provision'>[]): string {
-  const groups = Map.groupBy(runtimes, (runtime) =>
-    runtime.capabilities.has(capability) ? (runtime.mechanisms?.[capability] ?? '') : undefined,
-  );
-  const lines = [...groups].map(([how, group]) => {
-    const names = new Intl.ListFormat('en-GB').format(group.map(({ name }) => code(name)));
-    const where = `the ${names} ${group.length === 1 ? 'runtime' : 'runtimes'}`;
-    if (how === undefined) return `  - The ${code(capability)} capability is not available on ${where}.\n`;
-    const isClause = group[0]?.name === 'sim' && SIMULATED_EFFECTS.has(capability);
-    const mechanism = how === '' ? 'is available' : `${isClause ? 'works as follows:' : 'uses'} ${how}`;
-    return `  - On ${where}, the ${code(capability)} capability ${mechanism}.\n`;
-  });
+function capabilityRow(
+  capability: Capability,
+  runtimes: readonly Omit<Runtime, 'provision'>[],
+): readonly string[] {
   const purpose = PURPOSES[capability];
   if (purpose === undefined) throw new Error(`PURPOSES does not describe the capability ${capability}`);
-  return `- The **${code(capability)}** capability lets Labrys ${purpose}.\n${lines.join('')}`;
+  const real = runtimes.filter(({ name }) => name !== 'sim');
+  const simulated = runtimes.filter(({ name }) => name === 'sim');
+  return [code(capability), purpose, mechanisms(capability, real), mechanisms(capability, simulated)];
 }
 
-/** The capabilities whose mechanism the `sim` runtime describes with a clause rather than a noun phrase. */
-const SIMULATED_EFFECTS: ReadonlySet<Capability> = new Set(['cut', 'kill', 'pause']);
+/** Describes how these runtimes provide a capability. The runtimes are named only if they differ. */
+function mechanisms(capability: Capability, runtimes: readonly Omit<Runtime, 'provision'>[]): string {
+  const groups = Map.groupBy(runtimes, (runtime) =>
+    runtime.capabilities.has(capability)
+      ? (runtime.mechanisms?.[capability] ?? 'available')
+      : 'not available',
+  );
+  return [...groups]
+    .map(([how, group]) => (groups.size === 1 ? how : `${how} (on ${namesOf(group)})`))
+    .join('; ');
+}
 
 /** Maps each capability that a fault needs to the action that it makes possible. */
 const PURPOSES: Readonly<Partial<Record<Capability, string>>> = {
@@ -121,8 +133,8 @@ const PURPOSES: Readonly<Partial<Record<Capability, string>>> = {
 
 const code = (text: string): string => `\`${text}\``;
 
-const namesOf = (faults: readonly Fault[]): string =>
-  new Intl.ListFormat('en-GB').format(faults.map(({ name }) => code(name)));
+const namesOf = (items: readonly { readonly name: string }[]): string =>
+  new Intl.ListFormat('en-GB').format(items.map(({ name }) => code(name)));
 
 function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]): string =>

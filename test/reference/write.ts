@@ -6,7 +6,7 @@ import { allRuntimes } from '../../harness/plan/select-runtime.ts';
 import { catalogPage } from '../catalog/page.ts';
 import { withCrashTable } from '../crashes/page.ts';
 import { errorsPage, measured as errorRuns } from './errors-page.ts';
-import { measured, page } from './faults-page.ts';
+import { costsPage, measured, page } from './faults-page.ts';
 import { jobQueuesPage, recordedQueueRuns } from './job-queues-page.ts';
 import { withFailureTable } from './partial-failures-page.ts';
 import { platformsPage, recordedPlatforms } from './platforms-page.ts';
@@ -20,8 +20,9 @@ const current = (name: string): string => readFileSync(join(docs, name), 'utf8')
 
 const pages = {
   'results/catalog.md': catalogPage(),
-  'reference/crashes.md': withCrashTable(current('reference/crashes.md')),
-  'reference/faults.md': page(await allFaults(), await allRuntimes(), measured),
+  'results/crash-reports.md': withCrashTable(current('results/crash-reports.md')),
+  'reference/faults.md': page(await allFaults(), await allRuntimes()),
+  'results/fault-costs.md': costsPage(await allFaults(), measured),
   'results/errors.md': errorsPage(errorRuns),
   'results/job-queues.md': jobQueuesPage(recordedQueueRuns()),
   'results/partial-failures.md': withFailureTable(current('results/partial-failures.md')),
