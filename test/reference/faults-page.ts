@@ -23,6 +23,7 @@ This page explains how Labrys injects each fault and how it confirms that the fa
 
 - \`npx labrys list faults\` describes every fault, and \`npx labrys list kill\` shows the variants of one fault.
 - \`npx labrys doctor\` checks which faults work on your machine.
+- \`--nemesis all\` injects each available fault on its own, and then several at once. It omits \`bit-flips\` and \`truncated-files\`, which most protocols are not designed to tolerate. To include one, write \`--nemesis all,bit-flips:one\`.
 - [Aim a fault at a service or a link](../how-to/aim-a-fault.md) explains how to choose a fault's target.
 - [Fault costs](../results/fault-costs.md) shows how long it takes to inject and heal each fault.
 

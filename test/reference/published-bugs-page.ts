@@ -25,7 +25,7 @@ We added etcd's workload \`watch-cache\` and its form \`txn-with-old-read\` for 
 ${sought.map(rowOf).join('\n')}
 
 A run counts as finding a bug only if it reports an anomaly that identifies the bug. The swarm was tuned on these bugs, and the third column counts only
-recent runs, in which operations had several forms. Those are too few to show how reliably a bug is found. A seed determines the settings and the faults of a run,
+recent runs, in which operations had several forms. Those are too few to show how reliably a bug is found, and some seeds miss several of the bugs. A seed determines the settings and the faults of a run,
 but not the timing of real nodes, so your results will vary. [The benchmarks](benchmarks.md#swarms-on-real-nodes) show how long a search takes.
 The column *fixed version* says *none* if we know of no version that can be installed and passes the command.
 
