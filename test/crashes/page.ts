@@ -5,7 +5,7 @@ import { CRASH_ROWS } from './rows.ts';
 const MARKER = '<!-- `npm run docs` writes the rest of this page from test/crashes/recorded.json. -->';
 const KINDS = { memory: 'memory error', assertion: 'assertion', stop: 'stop' };
 
-/** Returns docs/reference/crashes.md with an up-to-date table at its end. */
+/** Returns docs/results/crash-reports.md with an up-to-date table at its end. */
 export function withCrashTable(page: string): string {
   const rows = recorded().map((row) => {
     const { toolchain, version, about } = row;
@@ -26,7 +26,7 @@ export function withCrashTable(page: string): string {
 /** Returns the section of the catalog of mistakes. */
 export const crashesSection = (): string => `## Crashes
 
-These rows run [a small store in C](../../test/crashes/store/server.c) on a real node. [The page on crashes](crashes.md) gives the rules.
+These rows run [a small store in C](../../test/crashes/store/server.c) on a real node. [The page on crashes](../reference/crashes.md) gives the rules.
 
 | what happens | fault | verdict |
 |---|---|---|
