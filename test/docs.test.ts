@@ -53,3 +53,23 @@ test('no page has merge conflict markers', () => {
 });
 
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
+
+test('the guide lists every optional member of a system, in the groups of its type', () => {
+  const source = readFileSync(join(root, 'harness/system.ts'), 'utf8');
+  const required = ['name', 'ports', 'recipe', 'ready', 'clients'];
+  const declared = [...source.matchAll(/^interface System(\w+) \{\n(.*?)^\}/gms)].map(
+    ([, group, body = '']) => [
+      group,
+      body
+        .match(/(?<=^ {2}(?:readonly )?)\w+(?=[?:(])/gm)
+        ?.filter((name) => !required.includes(name))
+        .toSorted(),
+    ],
+  );
+  const guide = readFileSync(join(root, 'docs/how-to/a-system.md'), 'utf8');
+  const listed = [...guide.matchAll(/^\| \*\*(\w+)\*\* \| \|\n((?:\| `.*\n)+)/gm)].map(
+    ([, group, rows = '']) => [group, rows.match(/(?<=^\| (?:`[^`]+`, )*`)\w+(?=[`(])/gm)?.toSorted()],
+  );
+  expect(declared).toHaveLength(6);
+  expect(listed).toEqual(declared);
+});
