@@ -74,6 +74,12 @@ export class Conclusions {
     }
   }
 
+  /** Adds only the violations in a verdict, which may be about a part of the history. */
+  addViolations({ parts = [], ...verdict }: Verdict): void {
+    for (const part of parts) this.addViolations(part);
+    if (verdict.valid === false) this.add(verdict);
+  }
+
   /**
    * Returns whether the result for a model is final, either because it is decided or because the model's own checker
    * failed to decide it.

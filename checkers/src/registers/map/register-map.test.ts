@@ -187,9 +187,43 @@ test.each([
     const known = [check(named('register'), history)];
     const map = await registerMap(history, { seconds: 0.001, now: () => 0 }, known);
     const proofs = Object.fromEntries(map.map((line) => [line.promise, line.proof]));
-    expect(proofs).toMatchObject({ safe: 'refuted', '2-atomic': 'proven', causal: proof, sequential: proof });
+    expect(proofs).toMatchObject({
+      safe: 'refuted',
+      '2-atomic': 'proven',
+      causal: proof,
+      sequential: proof,
+      'weak causal': proof,
+      'monotonic reads': 'unknown',
+      'read your writes': proof,
+    });
   },
 );
+
+test('what the keys with anomalies refute is also violated by the whole history', async () => {
+  const loads = fc.record({
+    seed: fc.nat(),
+    operations: fc.integer({ min: 30, max: 60 }),
+    clients: fc.integer({ min: 1, max: 3 }),
+    keys: fc.integer({ min: 3, max: 6 }),
+    crashed: fc.constantFrom(0, 0.1),
+    cas: fc.boolean(),
+    behind: fc.integer({ min: 1, max: 2 }),
+  });
+  await fc.assert(
+    fc.asyncProperty(loads, async (load) => {
+      const history = anyHistory(registerHistory(load).history);
+      const known = [check(checkerByModel['linearizable'], history)];
+      // The clock stands still, and the time is just too short for the models of sessions on the whole history.
+      const map = await registerMap(history, { seconds: history.length / 100_001, now: () => 0 }, known);
+      const wrong = map.filter(
+        ({ promise, proof }) =>
+          proof !== 'unknown' && check(checkerOf(promise), history).valid === (proof === 'refuted'),
+      );
+      expect(wrong).toEqual([]);
+    }),
+    { numRuns: runs(40) },
+  );
+});
 
 test('verdicts on other objects give no results for registers', () => {
   expect(inferredMap([check(named('mutex'), historyFromPicture('A  |─ acquire ─|'))])).toBeUndefined();

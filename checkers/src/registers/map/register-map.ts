@@ -1,6 +1,6 @@
 import { restrictTo } from '../../restrict-to.ts';
 import { causal } from '../../causal/causal.ts';
-import type { Checker, Verdict } from '../../checker.ts';
+import type { CheckContext, Checker, Verdict } from '../../checker.ts';
 import { convergence } from '../../invariants/convergence/convergence.ts';
 import type { AnyHistory, History } from '../../history.ts';
 import { historyOf } from '../../history/tabulate.ts';
@@ -29,7 +29,9 @@ const LOCAL_PASS_MS = 0.0005;
 /** The approximate time per operation that it takes to refute a model of sessions, or to prove one by search, in ms. */
 const SESSIONS_MS = 0.01;
 
-const CAUSAL = causal({ level: 'CCv' });
+/** A history with more operations than this is first searched for violations on a few of its keys. */
+const LONG_OPERATIONS = 20_000;
+const FEW_KEYS = 8;
 
 /** A checker that the map may run. */
 interface Step {
@@ -67,13 +69,22 @@ const STEPS: readonly Step[] = [
     checker: sequential(),
     isPromising: (history) => greedyOrder(sharedTransactionsOf(history)) !== undefined,
   },
-  { decides: ['causal'], checker: CAUSAL, msPerOperation: SESSIONS_MS },
+  { decides: ['causal'], checker: causal({ level: 'CCv' }), msPerOperation: SESSIONS_MS },
   { decides: ['weak causal'], checker: causal({ level: 'CC' }), msPerOperation: SESSIONS_MS },
   { decides: SESSION_GUARANTEES, checker: sessions(), msPerOperation: SESSIONS_MS },
   { decides: ['PRAM'], checker: sessions({ guarantees: ['PRAM'] }), msPerOperation: SESSIONS_MS },
   { decides: ['causal memory'], checker: causal({ level: 'CM' }), msPerOperation: SESSIONS_MS },
   { decides: ['sequential'], checker: sequential(), msPerOperation: SESSIONS_MS },
 ];
+
+/**
+ * The steps whose models are violated by a history if they are violated by some of its keys. A pass on those keys says
+ * nothing about the whole history. A measurement of staleness is left out, because it is not a violation.
+ */
+const REFUTING_STEPS = STEPS.filter(
+  ({ decides, isPromising }) =>
+    !isPromising && !['linearizable', 'staleness', 'convergence'].includes(decides[0]),
+);
 
 /**
  * Determines which register consistency models a history satisfies. After a violation of linearizability, for example,
@@ -85,7 +96,8 @@ const STEPS: readonly Step[] = [
  *
  * A linearizable history needs no more checking. For any other history, the cost is that of the checkers that run,
  * which is nearly linear if every value is written once. The weak registers and staleness are checked only on the keys
- * that are not linearizable.
+ * that are not linearizable. A long history is first checked on a few keys that have anomalies in `known`, which often
+ * refutes most models at once.
  *
  * If the history has other operations, such as transactions, only the results that follow from `known` are decided.
  */
@@ -103,6 +115,12 @@ export async function registerMap(
     );
   const hasTimeFor = ({ length }: History, msPerOperation: number): boolean =>
     context.now() + msPerOperation * length < context.deadline;
+  if (history.length > LONG_OPERATIONS || !hasTimeFor(history, SESSIONS_MS)) {
+    const few = keysWithAnomalies(history, known);
+    for (const { decides, checker } of REFUTING_STEPS)
+      if (few && hasTimeFor(few, SESSIONS_MS) && !decides.every((promise) => results.isSettled(promise)))
+        results.addViolations(await checker.check(few, withShare(context, REFUTING_STEPS.length)));
+  }
   let doubtful: History | undefined;
   for (const [
     i,
@@ -114,12 +132,6 @@ export async function registerMap(
       doubtful ??= doubtfulKeys(history, REGISTER_ACTIONS, context);
     const part = (isLocal && doubtful) || history;
     if (!hasTimeFor(part, msPerOperation)) {
-      // There may still be time to look for a causal violation among the keys that are not linearizable. A violation on
-      // some keys is a violation of the whole history, whereas a pass says nothing about the whole.
-      if (doubtful && !results.isSettled('causal') && hasTimeFor(doubtful, LINEAR_PASS_MS)) {
-        const verdict = await CAUSAL.check(doubtful, context);
-        if (verdict.valid === false || doubtful === history) results.add(verdict);
-      }
       return results.lines(
         whyUnknown({
           limit: 'out of time',
@@ -129,17 +141,27 @@ export async function registerMap(
       );
     }
     if (isPromising?.(history) === false) continue;
-    const check = async (operations: History): Promise<Verdict> => {
-      const now = context.now();
-      const deadline = now + (context.deadline - now) / (i < STEPS.length - 1 ? 2 : 1);
-      return checker.check(operations, { ...context, deadline });
-    };
+    const check = async (operations: History): Promise<Verdict> =>
+      checker.check(operations, withShare(context, i < STEPS.length - 1 ? 2 : 1));
     const verdict = await check(part);
     // The other keys may provide the evidence that the part lacks, such as a read that overlaps no write.
     const needsWhole = verdict.valid === 'unknown' && part !== history && hasTimeFor(history, msPerOperation);
     results.add(needsWhole ? await check(history) : verdict);
   }
   return results.lines();
+}
+
+/** Returns a context whose deadline leaves one of `shares` equal parts of the remaining time. */
+function withShare(context: CheckContext, shares: number): CheckContext {
+  const now = context.now();
+  return { ...context, deadline: now + (context.deadline - now) / shares };
+}
+
+/** Returns all operations on the first few keys on which these verdicts have anomalies, if there are such keys. */
+function keysWithAnomalies(history: History, known: readonly Verdict[]): History | undefined {
+  const named = new Set(known.flatMap(({ anomalies }) => anomalies.flatMap(({ key }) => key ?? [])));
+  const keys = new Set<unknown>([...named].slice(0, FEW_KEYS));
+  return keys.size === 0 ? undefined : selectKeys(history, (key) => keys.has(history.keys[key]));
 }
 
 /**
