@@ -28,8 +28,10 @@ if (otherRuntime)
   fail(`${otherRuntime} is not supported, so start Labrys with Node 22.18 or newer, as in \`npx labrys\``);
 else if (existsSync(join(root, 'harness/cli/main.ts'))) await startClone();
 // Node 22.18 is the first version that can run TypeScript files, such as the user's system.
-else if (major > 22 || (major === 22 && minor >= 18)) await import('../../dist/harness/cli/main.js');
-else fail(`Node 22.18 or newer is required, but this is ${process.version}`, 'Install it from nodejs.org.');
+else if (major > 22 || (major === 22 && minor >= 18)) {
+  Module.enableCompileCache();
+  await import('../../dist/harness/cli/main.js');
+} else fail(`Node 22.18 or newer is required, but this is ${process.version}`, 'Install it from nodejs.org.');
 
 /**
  * Starts Labrys from the sources in a clone of its repository. Node must run them with the export condition
