@@ -182,6 +182,25 @@ test('if the system rejects membership changes, the fault is skipped with the re
   }
 });
 
+test('a node that only it can remove is removed, although the others hear of that after an election', async () => {
+  const testbed = memoryTestbed(3);
+  const context = faultContexts(testbed).context(1);
+  const usual = testbed.members as Members;
+  const members: Members = {
+    ...usual,
+    async remove(node, at) {
+      if (at !== node) throw new Error('not the leader');
+      const other = testbed.nodes.find((one) => one !== node) ?? node;
+      context.time.after(3000, () => void usual.remove(node, other));
+    },
+  };
+  const { evidence } = await membership.inject(
+    { ...context, features: { ...context.features, members } },
+    'one',
+  );
+  expect(evidence.outcome).toBe('confirmed');
+});
+
 test('flaky links that are never blocked are not confirmed', async () => {
   const { evidence } = await flaky.inject(
     faultContexts(memoryTestbed(3, { ignoresLinkFaults: true })).context(1),

@@ -19,7 +19,7 @@ import { OCCASIONAL } from './shared/swarm-weights.ts';
  */
 const removeMs = 12_000;
 const againMs = 250;
-/** How long the other nodes may take to learn about a membership change. */
+/** How long the other nodes may take to learn about a membership change, in addition to the time for an election. */
 const hearMs = 2000;
 const VARIANTS = ['one', 'minority', 'leader', 'replace', 'learner'];
 
@@ -119,7 +119,9 @@ class MembershipChange {
     const { time, signal } = this.#context;
     let refused = 'no other node is running';
     for (const end = time.now() + removeMs * 1e6; time.now() < end && !signal.aborted;) {
-      for (const at of await this.#others()) {
+      // The node itself comes last. It may be a leader to which the others do not forward the request.
+      const isRunning = (await node.state()) === 'running';
+      for (const at of [...(await this.#others()), ...(isRunning ? [node] : [])]) {
         try {
           const member = memberFor(node, await this.#members.list(at));
           // The node may no longer be a member, because an earlier attempt to remove it may have succeeded without
@@ -167,10 +169,10 @@ class MembershipChange {
     does: string,
     holds: (node: Node, members: readonly ClusterMember[]) => boolean,
   ): Promise<Evidence> {
-    const { time } = this.#context;
+    const { time, scenario } = this.#context;
     const names = this.removed.map(({ name }) => name).join(' ');
     let why = 'no other node is running';
-    for (const end = time.now() + hearMs * 1e6; ; await time.sleep(50)) {
+    for (const end = time.now() + (hearMs + scenario.maxElectionMs) * 1e6; ; await time.sleep(50)) {
       for (const at of (await this.#others()).toReversed()) {
         const listed = await this.#members.list(at).catch((error: unknown) => messageOf(error));
         if (typeof listed === 'string') {
