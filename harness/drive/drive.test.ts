@@ -223,6 +223,17 @@ test('a fault that targets the leader waits up to a second for an election, and 
   expect(never.summary).toMatchObject({ confirmed: 1, skipped: 1 });
 });
 
+test.each([[['n1']], [[{ name: 'n1' }]], [{ node: 'n1' }], [undefined]])(
+  'a run ends at once if `leaders` returns %j',
+  async (answer) => {
+    const leaders = (async () => answer) as unknown as System['leaders'];
+    const { summary } = await driven({}, { systemFrom: (system) => ({ ...system, leaders }) });
+    expect(summary.failure).toBeInstanceOf(UsageError);
+    expect(summary.failure?.message).toMatch(/`leaders` returned/);
+    expect(summary.operations.invoked).toBeLessThan(100);
+  },
+);
+
 test('if the runtime reports roles, they are marked when they are taken', async () => {
   const ignore = (_node: string, _role: string, _term: number | undefined): void => {};
   let report = ignore;

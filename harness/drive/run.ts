@@ -438,10 +438,17 @@ export class RunDriver {
         mainSource = generatorOf(source);
         const generator = this.#final.followMain(mainSource);
         main = { phase, source: generator };
-        const end = AbortSignal.any([signal, this.#allCrashed.signal, ...(endOfLoad ? [endOfLoad] : [])]);
+        const { misused } = this.#monitor;
+        const end = AbortSignal.any([
+          signal,
+          this.#allCrashed.signal,
+          misused,
+          ...(endOfLoad ? [endOfLoad] : []),
+        ]);
         const open = phase.finishesRound || this.#progress ? { ...phase, seconds: undefined } : phase;
         const runLoad = (): Promise<void> => this.#withRestarts(() => this.#load.run(open, generator, end));
         await (phase.faultsAllowed ? this.#withFaults(phase, runLoad) : runLoad());
+        misused.throwIfAborted();
       }
       return undefined;
     } catch (error) {

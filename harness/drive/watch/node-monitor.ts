@@ -1,3 +1,6 @@
+import { inspect } from 'node:util';
+import { UsageError } from '../../errors.ts';
+import { truncate } from '../../support/truncate.ts';
 import type { Recorder } from '../../record/recorder.ts';
 import type { Cluster, Node } from '../../runtime.ts';
 import type { Leader } from '../../system.ts';
@@ -37,6 +40,7 @@ export interface NodeMonitorRequest extends Readiness {
  */
 export class NodeMonitor {
   readonly #request: NodeMonitorRequest;
+  readonly #misused = new AbortController();
   /** The nodes that have been queried for the leader and have not responded yet. */
   readonly #pending = new Set<Node>();
   /** The earliest time at which each node may be polled again, in nanoseconds since the run began. */
@@ -132,7 +136,26 @@ export class NodeMonitor {
     );
     const answers = await Promise.allSettled(requests);
     if (answers.every(({ status }) => status === 'rejected')) await Promise.all(requests);
-    return answers.flatMap((answer) => (answer.status === 'fulfilled' ? answer.value : []));
+    return answers.flatMap((answer) => (answer.status === 'fulfilled' ? this.#validated(answer.value) : []));
+  }
+
+  /** Is aborted with a {@link UsageError} if the system's `leaders` returns something other than a list of leaders. */
+  get misused(): AbortSignal {
+    return this.#misused.signal;
+  }
+
+  #validated(answer: readonly Leader[]): readonly Leader[] {
+    const { cluster, system } = this.#request;
+    const isLeader = (one: Partial<Leader> | undefined): boolean =>
+      typeof one?.node === 'string' && typeof (one.term ?? 0) === 'number';
+    if (Array.isArray(answer) && answer.every(isLeader)) return answer;
+    const found = truncate(inspect(answer, { depth: 1, breakLength: Infinity }), 80);
+    this.#misused.abort(
+      new UsageError(`${system.name}: \`leaders\` returned ${found}`, {
+        hint: `It must return a list such as [{ node: '${cluster.nodes[0]?.name}', term: 3 }], or [] if none of the given nodes is a leader. The term is optional.`,
+      }),
+    );
+    return [];
   }
 
   /** Queries the given nodes for their roles, and resolves with the nodes that report `role`. */
