@@ -53,7 +53,7 @@ export interface DescribedAnomaly {
    * isolation level allows it.
    */
   readonly isViolation: boolean;
-  /** The impact of the violation, such as how many operations it affects. */
+  /** The extent of the violation, such as how many operations it affects. */
   readonly extents: readonly Extent[];
 }
 

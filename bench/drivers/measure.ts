@@ -13,7 +13,7 @@ import type { Result } from '../../harness/record/result.ts';
 import { casesOf, STACKS, type Stack } from './cases.ts';
 
 const root = join(import.meta.dirname, '../..');
-const [DATA, PAGE] = ['jsonl', 'md'].map((type) => join(root, `docs/reference/drivers.${type}`)) as [
+const [DATA, PAGE] = ['jsonl', 'md'].map((type) => join(root, `docs/results/drivers.${type}`)) as [
   string,
   string,
 ];

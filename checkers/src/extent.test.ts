@@ -5,7 +5,7 @@ import { describeExtent, extent, passive } from './extent.ts';
 const lost = (affected: number, total: number): string | undefined =>
   describeExtent({ affected, total, of: 'acknowledged writes', ...passive('lost') });
 
-test('the description of an impact begins with the percentage, and gives the numbers', () => {
+test('the description of an extent begins with the percentage, and gives the numbers', () => {
   expect(lost(1645, 8411)).toBe('20 % of acknowledged writes were lost (1,645 of 8,411)');
   expect(lost(1, 8411)).toBe('0.012 % of acknowledged writes were lost (1 of 8,411)');
   expect(lost(3, 12)).toBe('3 of 12 acknowledged writes were lost');

@@ -60,7 +60,7 @@ export function extentOfExamples(examples: readonly Anomaly[], total: number, of
 }
 
 /**
- * Computes the impact of a violation by counting the anomalies of each kind, assuming that each anomaly affects one
+ * Computes the extent of a violation by counting the anomalies of each kind, assuming that each anomaly affects one
  * thing, such as one read. `effects` maps each kind to a phrase such as `returned stale values`, and determines the
  * order of the result.
  */
@@ -93,7 +93,7 @@ export function withExampleOfLoss(extents: readonly Extent[], anomalies: readonl
 const FEWEST_FOR_PERCENT = 20;
 
 /**
- * Describes the impact of a violation as a clause, such as `20 % of acknowledged writes were lost (1,645 of 8,411)`,
+ * Describes the extent of a violation as a clause, such as `20 % of acknowledged writes were lost (1,645 of 8,411)`,
  * `3 of 12 acknowledged writes were lost` or `all 12 acknowledged writes were lost`.
  *
  * Returns `undefined` if only one thing could have been affected. A lower bound is given without a percentage, which

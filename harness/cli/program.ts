@@ -30,7 +30,7 @@ export async function run(words: readonly string[]): Promise<number> {
   let exitCode = 0;
   const program = new Command('labrys')
     .description(
-      'Labrys tests the consistency of distributed systems. It runs a real cluster, injects faults, and checks the history of operations.',
+      'Labrys tests the consistency of distributed systems. It runs a real or simulated cluster, injects faults, and checks the history of operations.',
     )
     .version(versionOf(), '--version', 'print the version number')
     .helpOption('-h, --help', 'show this help')
@@ -88,7 +88,7 @@ export async function run(words: readonly string[]): Promise<number> {
 
   program
     .command('try')
-    .summary('Try actions and invariants on a running stack.')
+    .summary('Try actions and invariants on running services.')
     .description(
       'Run each action and invariant of an application once, without faults, against the services that `docker compose up` has started. The actions write to those services.',
     )
@@ -235,7 +235,7 @@ export async function run(words: readonly string[]): Promise<number> {
   program.commandsGroup('Other:');
   program
     .command('clean')
-    .summary('Remove what killed runs left behind.')
+    .summary('Remove the leftovers of killed runs.')
     .description('Remove whatever killed runs left behind on this machine, and list what was removed.')
     .argument(
       '[run]',

@@ -90,7 +90,7 @@ function inBrief(anomaly: Anomaly): Anomaly {
  * Corrects what a verdict says about lost writes, and returns an example of a loss if there is one.
  *
  * If registers returned stale values because writes were lost permanently, the loss is added as the verdict's most
- * severe impact. Checkers cannot detect this themselves, because they do not know when the faults were healed.
+ * severe effect. Checkers cannot detect this themselves, because they do not know when the faults were healed.
  *
  * Checkers also call an element of a set or list lost if the last read did not return it, although another node may
  * still have it. If the final reads disagree, the description is therefore changed to say "on some or all nodes".

@@ -25,7 +25,7 @@ const MAX_ON_CYCLE = 200;
 /**
  * Chooses the anomaly that best explains a violation. The criteria are, in order of priority:
  *
- * 1. The anomaly is of the kind that has the most severe impact.
+ * 1. The anomaly is of the kind that has the most severe effect.
  * 2. It has few operations. However, a single operation does not show what it contradicts, so it ranks behind four
  *    operations.
  * 3. Its key is mentioned in a violation that the nodes reported.

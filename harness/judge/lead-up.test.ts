@@ -27,7 +27,7 @@ test('a counterexample that consists of an audit gets the order on its key, and 
   const anomaly = { kind: 'impossible', key: 'cart2', operations: [2], impossible: 2, explanation: '' };
   const verdict = { checker: 'linearizable', valid: false, anomalies: [anomaly], facts: {} };
   expect(
-    withLeadUp({ verdict, shown: shownOf(anomaly, history) }, history, annotations).shown?.story,
+    withLeadUp({ verdict, shown: shownOf(anomaly, history) }, history, annotations).shown?.leadUp,
   ).toMatchObject({
     operations: [{ f: 'order', key: 'cart2' }, { output: { charges: 2 } }],
     faults: [],

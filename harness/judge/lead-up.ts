@@ -101,9 +101,9 @@ export function withLeadUp(checked: Checked, history: History, annotations: read
   const last = operations.find(({ id }) => id === anomaly.impossible) ?? operations.at(-1);
   const { id, callTime, returnTime } = history.operation(last?.id ?? 0);
   const at = returnTime === Infinity ? callTime : returnTime;
-  const story = leadUpOf({ ...anomaly, impossible: id }, history, annotations, { at });
-  const addsNothing = story.operations.every((one) => anomaly.operations.includes(one.id));
-  return addsNothing ? checked : { ...checked, shown: { ...shown, story } };
+  const leadUp = leadUpOf({ ...anomaly, impossible: id }, history, annotations, { at });
+  const addsNothing = leadUp.operations.every((one) => anomaly.operations.includes(one.id));
+  return addsNothing ? checked : { ...checked, shown: { ...shown, leadUp } };
 }
 
 /**
@@ -124,8 +124,8 @@ export function withHistoryOfKey(
   // run ends. The cause may be a fault after the anomaly's last operation, so extend the list of events to the end of
   // the run.
   const end = anomaly.impossible === undefined ? (history.callTime.at(-1) as number) : at;
-  const story = leadUpOf(anomaly, history, annotations, { at: end, alsoShown: anomaly.operations });
-  return { ...checked, shown: { ...shown, story: { ...story, replacesFigure: true } } };
+  const leadUp = leadUpOf(anomaly, history, annotations, { at: end, alsoShown: anomaly.operations });
+  return { ...checked, shown: { ...shown, leadUp: { ...leadUp, replacesFigure: true } } };
 }
 
 /**

@@ -57,7 +57,7 @@ function judged(...steps: readonly Step[]) {
   const { history, annotations } = withKnownAnnotations(readJsonl(recorder.text(), 'history.jsonl'));
   const { checked, findings = [], results } = checkProperties(history, annotations, PLAN) ?? {};
   const missing = findings.filter(({ enough }) => !enough).map(({ what }) => what);
-  return { valid: checked?.verdict.valid, missing, story: checked?.shown?.story, results };
+  return { valid: checked?.verdict.valid, missing, leadUp: checked?.shown?.leadUp, results };
 }
 
 test('a pass requires a check after the faults', () => {
@@ -76,7 +76,7 @@ test('a pass requires a check after the faults', () => {
 test('a check that fails on the recovered system is a violation, and its output leads to the operation', () => {
   expect(judged(declared, driver, command(31, 'check', FAILED))).toMatchObject({
     valid: false,
-    story: { key: 'k1', operations: [{ f: 'driver' }, { f: 'check' }], otherFaults: [{ name: 'kill' }] },
+    leadUp: { key: 'k1', operations: [{ f: 'driver' }, { f: 'check' }], otherFaults: [{ name: 'kill' }] },
   });
 });
 

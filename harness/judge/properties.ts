@@ -115,7 +115,7 @@ export function checkProperties(
       .flat()
       .find(({ operation }) => operation === anomaly?.impossible);
   if (anomaly === undefined || failure === undefined) return { checked: { verdict }, ...common };
-  const story = leadUpOf(anomaly, history, annotations, {
+  const leadUp = leadUpOf(anomaly, history, annotations, {
     at: failure.time,
     isCheck: (f) => run.isCheck(f),
     texts: [tallies[0]?.name ?? '', failure.seen || ''],
@@ -125,7 +125,7 @@ export function checkProperties(
     anomaly,
     ...operationsOf(anomaly, history),
     property: tallies[0]?.name,
-    story: { ...story, requests: failure.requests },
+    leadUp: { ...leadUp, requests: failure.requests },
   };
   return { checked: { verdict, shown }, ...common };
 }

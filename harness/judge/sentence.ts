@@ -28,7 +28,7 @@ export interface SummaryInput {
   readonly missing?: Finding | undefined;
   readonly statistics: Omit<HistoryStatistics, 'concurrency' | 'health'>;
   readonly cutShort: CutShort | undefined;
-  /** The measures of the violation's impact, most severe first. */
+  /** The measures of the violation's extent, most severe first. */
   readonly extents: readonly Extent[];
   /** The totals across all tests of a swarm, if this run was recorded to represent that swarm. */
   readonly swarm?: SwarmTotals | undefined;
@@ -95,7 +95,7 @@ function violationSummary(input: SummaryInput): Summary {
 
 const MOST_CRASHES = 3;
 
-/** Summarizes a violation by stating its impact and then giving an example. */
+/** Summarizes a violation by stating its extent and then giving an example. */
 function anomalySummary({ violation, checks, extents }: SummaryInput): Summary {
   const described = violation && anomalySentence(violation.anomaly, violation.operations);
   const { text, parts: statement } = described?.text ? described : new Phrase([violationCount(checks)]);

@@ -89,7 +89,7 @@ export type Restart = TypeOf<typeof Restart>;
  * The events that led up to a violation. They consist of the operations on the violated key, and the faults around
  * those operations. Times are in seconds since the run began.
  */
-export const Story = record({
+export const LeadUp = record({
   key: v.optional(Key),
   /** The time at which the violation was observed. */
   at: number,
@@ -121,9 +121,7 @@ export const Story = record({
   /** The requests that an application's actions sent for the key, each with its node. */
   requests: v.optional(list(record({ at: number, text: string }))),
 });
-// The events that led up to a violation. Its schema is still called `Story`, because the JSON Schema of `result.json`
-// defines it under that name.
-export type LeadUp = TypeOf<typeof Story>;
+export type LeadUp = TypeOf<typeof LeadUp>;
 
 /** The name of the check that combines the results of all user-defined properties. */
 export const PROPERTIES = 'properties';
@@ -177,7 +175,7 @@ export const Counterexample = record({
    * The events that led up to the violation. They are included only for user-defined properties and workloads, and for
    * workloads with callbacks.
    */
-  story: v.optional(Story),
+  leadUp: v.optional(LeadUp),
   checker: string,
   anomaly: Anomaly,
   operations: list(ShownOperation),
@@ -324,11 +322,11 @@ export const Result = record({
   verdict: RunVerdict,
   /**
    * A one-sentence summary of the result, with the relevant names and numbers. For a violation, the text begins with
-   * the impact that is given in {@link extent}.
+   * the {@link extent}.
    */
   sentence: string,
   /**
-   * The main statement of `sentence`. It omits the impact that introduces a violation, and the caveat that follows a
+   * The main statement of `sentence`. It omits the extent that introduces a violation, and the caveat that follows a
    * pass. It is split into plain text and mentions of transactions, keys and values.
    */
   statement: list(Part),
@@ -342,7 +340,7 @@ export const Result = record({
    * confirms the verdict.
    */
   unconfirmed: v.optional(string),
-  /** The impact of a violation, such as `20 % of acknowledged writes were lost (1,645 of 8,411)`. */
+  /** The extent of a violation, such as `20 % of acknowledged writes were lost (1,645 of 8,411)`. */
   extent: v.optional(string),
   /** The reason why the verdict is `undecided` or `could-not-run`. */
   reason: v.optional(string),

@@ -1,5 +1,5 @@
 /**
- * Defines the parts of the text that summarizes a result. The main statement may be preceded by the impact of a
+ * Defines the parts of the text that summarizes a result. The main statement may be preceded by the extent of a
  * violation, or followed by the caveat that a pass is not a proof.
  */
 import { Phrase } from 'knossos-js/results';

@@ -149,8 +149,8 @@ function figure({ counterexample }: Result): Content {
   const proof = counterexample && proofOf(counterexample);
   const drawn = proof ? textFigure(proof, 110).map((line) => line.map(({ text }) => text).join('')) : [];
   const steps = proof ? chainSentences(proof.counterexample) : [];
-  const story = leadUpLines({ counterexample }).map(({ at, text }) => `${at.toFixed(3)} s  ${text}`);
-  return [...drawn, ...steps.map(({ label, text }) => `${label}${text}`), ...story].map((line) => [
+  const leadUp = leadUpLines({ counterexample }).map(({ at, text }) => `${at.toFixed(3)} s  ${text}`);
+  return [...drawn, ...steps.map(({ label, text }) => `${label}${text}`), ...leadUp].map((line) => [
     trusted('\n'),
     line,
   ]);

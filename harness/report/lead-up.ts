@@ -38,32 +38,32 @@ export const leadUpTitle = ({ key }: LeadUp): string =>
  * result does not include them.
  */
 export function leadUpLines({ counterexample }: Pick<Result, 'counterexample'>): readonly LeadUpLine[] {
-  if (counterexample?.story === undefined) return [];
-  const { story, anomaly, property } = counterexample;
+  if (counterexample?.leadUp === undefined) return [];
+  const { leadUp, anomaly, property } = counterexample;
   const faultLine = (fault: FaultInterval, note: string): LeadUpLine => ({
     at: fault.from,
     kind: 'fault',
     text: `Fault: ${formatFault(fault)}${fault.to === undefined ? '' : `, until ${formatTime(fault.to)} s`}${note}.`,
   });
-  const lines = story.operations
+  const lines = leadUp.operations
     .filter(({ id }) => property === undefined || id !== anomaly.impossible)
     .map((one): LeadUpLine => ({
       at: one.call,
       kind: one.id === anomaly.impossible ? 'violation' : 'operation',
-      text: describeOperation(one, story.key),
+      text: describeOperation(one, leadUp.key),
     }));
   return [
-    ...story.faults.map((fault) => faultLine(fault, overlapNote(fault, story, anomaly.impossible))),
-    ...story.otherFaults.map((fault) => faultLine(fault, laterNote(fault, story, anomaly.impossible))),
+    ...leadUp.faults.map((fault) => faultLine(fault, overlapNote(fault, leadUp, anomaly.impossible))),
+    ...leadUp.otherFaults.map((fault) => faultLine(fault, laterNote(fault, leadUp, anomaly.impossible))),
     ...lines,
-    ...(story.requests ?? []).map(({ at, text }): LeadUpLine => ({
+    ...(leadUp.requests ?? []).map(({ at, text }): LeadUpLine => ({
       at,
       kind: 'operation',
       text: `${formatName(text, MAX_VALUE)}.`,
     })),
     ...(property === undefined
       ? []
-      : [{ at: story.at, kind: 'violation', text: `“${formatName(property, 200)}” is violated.` } as const]),
+      : [{ at: leadUp.at, kind: 'violation', text: `“${formatName(property, 200)}” is violated.` } as const]),
   ].toSorted((a, b) => a.at - b.at);
 }
 
@@ -131,18 +131,18 @@ const LOG_DELAY_S = 0.3;
  * lines mention a different key.
  */
 export function leadUpLogLines(
-  story: LeadUp,
+  leadUp: LeadUp,
   logs: readonly LogEntry[],
   keys: readonly unknown[],
 ): LeadUpLine[] {
-  const spans = story.operations.length > 0 ? story.operations : [{ call: story.at - 1, end: story.at }];
+  const spans = leadUp.operations.length > 0 ? leadUp.operations : [{ call: leadUp.at - 1, end: leadUp.at }];
   const known = new Set(keys.filter((key) => typeof key === 'string'));
   const [ofKey, others]: [LogEntry[], LogEntry[]] = [[], []];
   for (const line of logs) {
     const { at, text } = line;
-    if (at > story.at + LOG_DELAY_S) break;
+    if (at > leadUp.at + LOG_DELAY_S) break;
     const words = text.split(/[^\p{L}\p{N}]+/u);
-    if (typeof story.key === 'string' && words.includes(story.key)) ofKey.push(line);
+    if (typeof leadUp.key === 'string' && words.includes(leadUp.key)) ofKey.push(line);
     else if (
       spans.some(({ call, end }) => at >= call && at <= end + LOG_DELAY_S) &&
       !words.some((word) => known.has(word))

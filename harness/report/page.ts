@@ -40,7 +40,7 @@ export function reportPage(run: RunFiles): string {
   const sections = [
     ['verdict', 'Verdict'],
     ...(proof ? ([['why', 'Counterexample']] as const) : []),
-    ...(result.counterexample?.story ? ([['story', 'What happened']] as const) : []),
+    ...(result.counterexample?.leadUp ? ([['story', 'What happened']] as const) : []),
     ...(before === '' ? [] : ([['before', 'Nodes']] as const)),
     ...(result.properties ? ([['properties', 'Properties']] as const) : []),
     ['explore', 'History'],

@@ -78,7 +78,7 @@ export async function readRun(folder: string, read?: RunHistory | 'whole'): Prom
       ...(long && { long }),
       annotations,
       logs,
-      ...(result.counterexample?.story && {
+      ...(result.counterexample?.leadUp && {
         otherLogs: await readNodeLogs(folder, otherServicesIn(folder, plan.nodes), { plan, annotations }),
       }),
       messages,

@@ -98,7 +98,7 @@ export function verdictPart(plan: Plan, result: Result, options: BlockOptions): 
     reports(result, paint, width),
     figure(result, paint, width),
     chain(result, paint, width),
-    story(result, paint, width),
+    leadUpSection(result, paint, width),
     properties(result, paint, width),
     checkLines(plan, result, paint, width),
     explainedErrors(result, paint, width),
@@ -296,8 +296,8 @@ function figure(result: Result, paint: Paint, width: number): string[] {
  * Formats the events that led up to a violation, which are the operations on the affected key and the faults that
  * occurred around the same time. The HTML report also includes the services' log lines.
  */
-function story(result: Result, paint: Paint, width: number): string[] {
-  const told = result.counterexample?.story;
+function leadUpSection(result: Result, paint: Paint, width: number): string[] {
+  const told = result.counterexample?.leadUp;
   if (told === undefined) return [];
   const lines = leadUpLines(result).flatMap(({ at, kind, text }) =>
     wrapped([{ text, kind: kind === 'violation' ? 'wrong' : 'plain' }], paint, width - 11).map(

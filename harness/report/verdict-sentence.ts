@@ -53,9 +53,9 @@ export function furtherFacts(result: Result, proof: Proof | undefined): string[]
   const { impossible, activeFaults } = proof;
   const sentences: string[] = [];
   const node = impossible.node === undefined ? undefined : formatName(impossible.node);
-  const { faults, otherFaults = [], story, election, restart } = proof.counterexample;
+  const { faults, otherFaults = [], leadUp, election, restart } = proof.counterexample;
   const known = [...faults, ...otherFaults];
-  const ofLeadUp = [...(story?.faults ?? []), ...(story?.otherFaults ?? [])].filter(
+  const ofLeadUp = [...(leadUp?.faults ?? []), ...(leadUp?.otherFaults ?? [])].filter(
     ({ from }) => !known.some((one) => one.from === from),
   );
   const earlier = [...known, ...ofLeadUp].filter(

@@ -10,7 +10,7 @@ import { loadWorkload, workloadFile } from '../plan/plugins.ts';
 import type { Result } from '../record/result.ts';
 import { command } from '../support/hints.ts';
 import { displayPath } from '../support/source-location.ts';
-import { checkProgress } from './check-progress.ts';
+import { printWhileChecking } from './checking-line.ts';
 import type { Observer } from './run-test.ts';
 import { ResultFiles } from './folder-store.ts';
 import { withModels } from './with-models.ts';
@@ -68,7 +68,7 @@ export async function checkRun(
   const plan = { ...judged.plan, check: { seconds, memoryBytes: memoryBytes ?? recorded.check.memoryBytes } };
   const files = new ResultFiles(judged.folder, print);
   const read = await readForJudge({ plan, workload: loaded }, judged.folder, { print });
-  using progress = checkProgress(print, limitsFor(plan, read).seconds);
+  using progress = printWhileChecking(print, limitsFor(plan, read).seconds);
   const result = await judge({ plan, workload: loaded, workloadFile: workloadFile(name) }, read, {
     folder: judged.folder,
     memoryBytes,

@@ -15,7 +15,7 @@ import type { TestOptions } from '../plan/test-options.ts';
 import type { Result } from '../record/result.ts';
 import type { Interrupts } from '../support/interrupt.ts';
 import { requireCapacity, roomIn } from './capacity.ts';
-import { checkProgress } from './check-progress.ts';
+import { printWhileChecking } from './checking-line.ts';
 import { ClusterTeardown } from './cluster-teardown.ts';
 import { folderStore } from './folder-store.ts';
 import { recordHistory, type LoadObserver } from './record-history.ts';
@@ -158,7 +158,7 @@ export async function runTest(test: PreparedTest, options: EngineOptions = {}): 
   const read = await readForJudge({ ...prepared, plan }, source, { signal: interrupts.abandon, print });
   let result;
   {
-    using progress = checkProgress(print, limitsFor(plan, read).seconds);
+    using progress = printWhileChecking(print, limitsFor(plan, read).seconds);
     result = await judge({ ...prepared, plan }, read, {
       folder,
       cutShort,

@@ -51,7 +51,7 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'properties on real nodes'), 
       finally_check: `EXPECTED=0\n${CHECK}`,
     });
     expect(run.sentence).toMatch(/^“finally_check” failed .* exit code 1: k\d+ has 1 charges/);
-    expect(run.result?.counterexample?.story?.operations[0]?.f).toBe('parallel_driver_order');
+    expect(run.result?.counterexample?.leadUp?.operations[0]?.f).toBe('parallel_driver_order');
     expect(run.result?.properties?.[1]).toMatchObject({ name: 'finally_broken', outcome: 'undecided' });
     expect(run.result?.lastOutput?.[0]?.lines.join('\n')).toMatch(/syntax error/i);
     const again = await labrys('check', join(run.report ?? '', '..'), '--json');

@@ -62,7 +62,7 @@ const COUNTING = new Map<object, Counting>([
   [lock, { unit: 'locks' }],
 ]);
 
-/** Adds to a verdict the impact of its violation, that is, how many operations and how many keys are affected. */
+/** Adds to a verdict the extent of its violation, that is, how many operations and how many keys are affected. */
 export function withExtents<Ops extends Operations>(
   verdict: Verdict,
   history: History,

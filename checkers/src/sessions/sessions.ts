@@ -135,7 +135,7 @@ const MAX_COUNTED = 20_000;
 /**
  * Counts the reads that definitely violate a session guarantee, no matter which writes the other reads returned. The
  * checkers for sequential and causal consistency find only a few examples themselves, so they use this count to report
- * the impact of a violation. That is valid because both models imply the guarantees.
+ * the extent of a violation. That is valid because both models imply the guarantees.
  */
 export function extentsOfSessions(
   txns: Transactions,

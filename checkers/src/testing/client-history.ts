@@ -15,7 +15,7 @@ export interface ClientLoad {
 }
 
 /**
- * An operation of a simulated client. `input` is an encoded value (see table/values.ts), and `effect` applies the
+ * An operation of a simulated client. `input` is an encoded value (see history/values.ts), and `effect` applies the
  * operation and returns its encoded output.
  */
 export interface ClientOperation {

@@ -54,7 +54,7 @@ export function extentsOfTransactions(
 }
 
 /**
- * Adds counts of lost elements and stale reads to the front of a verdict's `extents`, which describe the impact of a
+ * Adds counts of lost elements and stale reads to the front of a verdict's `extents`, which describe the extent of a
  * violation. Both are found by treating each step of a transaction as a separate operation. Nothing is added for
  * isolation levels that ignore real time, because they allow stale reads.
  */

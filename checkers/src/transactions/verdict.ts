@@ -18,7 +18,7 @@ export interface TransactionResults {
   readonly levels: Consistency;
   readonly anomalies: readonly Anomaly[];
   readonly facts: Readonly<Record<string, number | string>>;
-  /** The impact of the anomalies, as counts of the affected transactions. */
+  /** The extent of the anomalies, as counts of the affected transactions. */
   readonly extents: readonly Extent[];
   /** Explains why some isolation levels could be neither proven nor refuted. */
   readonly reason: string;

@@ -42,7 +42,7 @@ describe('an invariant that must hold eventually', () => {
     expect(verdictBlock(plan, result, { colour: false, width: 110 })).toMatch(
       /Fault: pause payments, until [\d.]+ s\. It overlapped order\./,
     );
-    expect(result.counterexample?.story?.operations.map(({ f }) => f)).toEqual([
+    expect(result.counterexample?.leadUp?.operations.map(({ f }) => f)).toEqual([
       'order',
       'each order is charged exactly once',
     ]);

@@ -23,7 +23,7 @@ import {
   failuresOf,
   kindOfStall,
   type Stall,
-} from './stall.ts';
+} from './explain-stall.ts';
 import { Voters } from './voters.ts';
 
 const ACCESSES = ['read', 'write'] as const;

@@ -92,9 +92,9 @@ describe.skipIf(!unlessInside.here)(`local${unlessInside.reason}`, () => {
     await once(harness, 'exit');
     const [leftover] = (await leftoversOf('killed')) as [Leftover];
     expect(leftover).toMatchObject({ inUse: false });
-    expect(existsSync(join(scratch, 'killed/nodes/n1/place/data'))).toBe(true);
+    expect(existsSync(join(scratch, 'killed/nodes/n1/sandbox/data'))).toBe(true);
     await leftover.remove();
-    expect(existsSync(join(scratch, 'killed/nodes/n1/place/data'))).toBe(false);
+    expect(existsSync(join(scratch, 'killed/nodes/n1/sandbox/data'))).toBe(false);
     expect(await leftoversOf('killed')).toEqual([]);
   });
 

@@ -59,7 +59,7 @@ const findSandboxes: FindSandboxes = async (spec, resources) => {
     );
   }
   if (nodes.length > maxNodes) throw new UsageError(`the local runtime supports at most ${maxNodes} nodes`);
-  const folderOf = (node: string): string => resolve(nodeFolder(folder, node), 'place');
+  const folderOf = (node: string): string => resolve(nodeFolder(folder, node), 'sandbox');
   resources.use(await registerRun({ run, folders: nodes.map(folderOf) }));
   const machine = resources.use(await thisMachine(log));
   const network = resources.use(await createLocalNetwork(machine, nodes));

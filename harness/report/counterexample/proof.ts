@@ -54,7 +54,7 @@ interface Contradiction {
 }
 
 export function proofOf(counterexample: Counterexample): Proof | undefined {
-  if (counterexample.property !== undefined || counterexample.story?.replacesFigure) return undefined;
+  if (counterexample.property !== undefined || counterexample.leadUp?.replacesFigure) return undefined;
   const operations = counterexample.operations.toSorted((a, b) => a.call - b.call || a.id - b.id);
   const { anomaly } = counterexample;
   const states = statesOf(anomaly, operations);

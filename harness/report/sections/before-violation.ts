@@ -49,7 +49,7 @@ export function beforeViolation(run: RunFiles, proof: Proof | undefined): Html |
   const first = all.filter((one) => one.at >= from).slice(0, CHANGES.first);
   const changes = all.filter((one, i) => i >= all.length - CHANGES.last || first.includes(one));
   // The list of the events before a violation already has the logs, and selects them by the violated key.
-  if (run.result.counterexample?.story && changes.length === 0) return '';
+  if (run.result.counterexample?.leadUp && changes.length === 0) return '';
   const table = nodeTable(run, at);
   const rows = timelineOf(run, proof, period, changes);
   if (changes.length === 0 && table === '' && rows.length === 0) return '';
@@ -105,11 +105,11 @@ function periodOf({ result, annotations }: RunFiles, proof: Proof | undefined): 
     return { from: proof.operations[0]?.call ?? call, at: call, to };
   }
   if (result.verdict !== 'violation') return undefined;
-  const { story, anomaly } = result.counterexample ?? {};
+  const { leadUp, anomaly } = result.counterexample ?? {};
   const reports = reportsOf(annotations);
   const [crash] = annotationsNamed(annotations, 'crash');
   const at =
-    story?.at ??
+    leadUp?.at ??
     reports.find(({ explanation }) => anomaly?.explanation.includes(explanation))?.at ??
     (crash ? (crash.details?.since ?? crash.time) / 1e9 : reports[0]?.at);
   return at === undefined ? undefined : { from: at, at, to: at };

@@ -22,16 +22,16 @@ import { stepList } from './steps.ts';
  * the same time, and the services' log lines from that period.
  */
 export function leadUpSection({ result, history, logs = [], otherLogs = [] }: RunFiles): Html | '' {
-  const story = result.counterexample?.story;
-  if (story === undefined) return '';
+  const leadUp = result.counterexample?.leadUp;
+  if (leadUp === undefined) return '';
   const allLogs = [...logs, ...otherLogs].toSorted((a, b) => a.at - b.at);
-  const lines = [...leadUpLines(result), ...leadUpLogLines(story, allLogs, history?.keys ?? [])];
-  const { lastLines = [] } = story;
+  const lines = [...leadUpLines(result), ...leadUpLogLines(leadUp, allLogs, history?.keys ?? [])];
+  const { lastLines = [] } = leadUp;
   return html`<section class="card" id="story">
-    <h2>${leadUpTitle(story)} <small>times are in seconds since the start of the run</small></h2>
+    <h2>${leadUpTitle(leadUp)} <small>times are in seconds since the start of the run</small></h2>
     <div class="story">
       ${stepList(lines.toSorted((a, b) => a.at - b.at).map(stepOf), 3)}
-      ${leadUpOmissions(story) !== '' && html`<p class="quiet">${leadUpOmissions(story)}</p>`}
+      ${leadUpOmissions(leadUp) !== '' && html`<p class="quiet">${leadUpOmissions(leadUp)}</p>`}
       ${lastLines.length > 0 && html`<pre class="log">${lastLines.map((line) => [printableLine(line), html`<br />`])}</pre>`}
     </div>
   </section>`;

@@ -44,7 +44,7 @@ export interface RecordedViolation {
 
 /** Returns the time by which the violation in the report had been observed, in nanoseconds, if that is known. */
 export function observedAt({ result: { counterexample }, annotations }: RecordedViolation): number {
-  if (counterexample?.story) return counterexample.story.at * 1e9;
+  if (counterexample?.leadUp) return counterexample.leadUp.at * 1e9;
   const ends = counterexample?.operations.map((one) => (one.return ?? one.call) * 1e9) ?? [];
   if (ends.length > 0) return Math.max(...ends);
   return annotationsNamed(annotations, 'violation')[0]?.time ?? Infinity;

@@ -220,7 +220,7 @@ function judgeKey(
 }
 
 /**
- * Adds up several measurements of a violation's impact, such as "3 of 10 writes were lost". They must all count the
+ * Adds up several measurements of a violation's extent, such as "3 of 10 writes were lost". They must all count the
  * same thing.
  */
 const sumOf = (extents: readonly Extent[]): Extent =>

@@ -273,7 +273,7 @@ test('offsets may be times in nanoseconds, which exceed 2⁵³', async () => {
   );
 });
 
-test('the impact counts every lost, repeated and reordered entry once', async () => {
+test('the extent counts every lost, repeated and reordered entry once', async () => {
   const sends = Array.from(
     { length: 10 },
     (_, i) => `[0 :invoke :send [[:send 1 ${i}]]] [0 :ok :send [[:send 1 [${i} ${i}]]]]`,

@@ -127,7 +127,7 @@ function whyUnseen(unseen: readonly Send[]): string {
 const EXPLAINED_MAX = 8;
 
 /**
- * The kinds of anomaly, starting with the most serious. Each comes with the phrases used to report its impact, such as
+ * The kinds of anomaly, starting with the most serious. Each comes with the phrases used to report its extent, such as
  * "acknowledged entries" and "lost".
  */
 const EFFECTS = [

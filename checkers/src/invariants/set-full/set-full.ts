@@ -105,7 +105,7 @@ class Tally {
     recovered: 0,
   };
   /**
-   * The totals for reporting the impact of a violation. `known` counts the elements that were proved to be in the set
+   * The totals for reporting the extent of a violation. `known` counts the elements that were proved to be in the set
    * and were checked by some read. `acknowledged` counts those of them whose add succeeded, and `lostAcknowledged` the
    * acknowledged ones that were lost.
    */

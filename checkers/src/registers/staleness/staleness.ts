@@ -140,7 +140,7 @@ function check(
   });
 }
 
-/** Measures the impact of a violation by counting the reads that, taken individually, are too stale. */
+/** Measures the extent of a violation by counting the reads that, taken individually, are too stale. */
 function extentsOf(
   { versions, ages, tooManyVersions, tooLong }: Measurements,
   { k, deltaMs }: StalenessLimits,

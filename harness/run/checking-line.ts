@@ -1,7 +1,7 @@
 import { checkingLine } from 'knossos-js/cli';
 
 /** Prints a progress line every ten seconds while a run's history is being checked, until the result is disposed. */
-export function checkProgress(print: (line: string) => void, limitSeconds: number): Disposable {
+export function printWhileChecking(print: (line: string) => void, limitSeconds: number): Disposable {
   const began = performance.now();
   const timer = setInterval(
     () => print(checkingLine((performance.now() - began) / 1000, limitSeconds)),
