@@ -1,3 +1,4 @@
+import { doubled, resized } from '../../tools/doubled.ts';
 import { indexesBy } from '../../tools/groups.ts';
 import type { FileFormat, FormatOptions, ReadHistory } from './file-format.ts';
 import { exactNumber, fromTransactions, type RecordedTransaction, type Step } from './from-transactions.ts';
@@ -72,11 +73,14 @@ const [R, W] = [0x72, 0x77];
  * them in flat arrays, because the garbage collector would spend more time on an object for each step than the checker.
  */
 class Steps {
-  readonly #isWrite: boolean[] = [];
-  readonly #key: unknown[] = [];
-  readonly #value: unknown[] = [];
+  #length = 0;
+  #isWrite = new Uint8Array(1024);
+  /** The key and the value of each step. A negative entry `-1 - i` stands for `#large[i]`. */
+  #operands = new Float64Array(2 * 1024);
+  /** The digits of the keys and values that a `number` cannot hold exactly. */
+  readonly #large: string[] = [];
   /** The transaction of each step. Transactions are numbered in the order in which they first appear. */
-  readonly #transaction: number[] = [];
+  #transaction = new Int32Array(1024);
   /** For each transaction, its first line and its session. */
   readonly #line: number[] = [];
   readonly #session: number[] = [];
@@ -99,27 +103,38 @@ class Steps {
     this.#session.push(session);
   }
 
-  add(isWrite: boolean, key: unknown, value: unknown): void {
-    this.#isWrite.push(isWrite);
-    this.#key.push(key);
-    this.#value.push(value);
-    this.#transaction.push(this.#current);
+  add(isWrite: boolean, key: number | string, value: number | string): void {
+    const step = this.#length++;
+    if (step === this.#isWrite.length) {
+      this.#isWrite = doubled(this.#isWrite);
+      this.#transaction = doubled(this.#transaction);
+      this.#operands = resized(this.#operands, 2 * this.#isWrite.length);
+    }
+    this.#isWrite[step] = Number(isWrite);
+    this.#transaction[step] = this.#current;
+    this.#operands[2 * step] = typeof key === 'number' ? key : -this.#large.push(key);
+    this.#operands[2 * step + 1] = typeof value === 'number' ? value : -this.#large.push(value);
     if (isWrite && value === 0) this.#keysWithZero.add(key);
   }
 
   /** Visits the transactions. A read of 0 counts as a read of the initial value, unless 0 was written to that key. */
   eachTransaction(visit: (transaction: RecordedTransaction) => void): void {
-    const { start, members } = indexesBy(this.#transaction, this.#line.length);
+    const { start, members } = indexesBy(this.#transaction.subarray(0, this.#length), this.#line.length);
     for (let t = 0; t < this.#line.length; t++) {
       const steps: Step[] = [];
       for (let i = start[t]; i < start[t + 1]; i++) {
-        const key = this.#key[members[i]];
-        const value = this.#value[members[i]];
+        const key = this.#operand(2 * members[i]);
+        const value = this.#operand(2 * members[i] + 1);
         const isInitial = value === 0 && !this.#keysWithZero.has(key);
         steps.push([this.#isWrite[members[i]] ? 'w' : 'r', key, isInitial ? null : value]);
       }
       visit({ line: this.#line[t], session: this.#session[t], outcome: 'ok', steps });
     }
+  }
+
+  #operand(index: number): number | string {
+    const entry = this.#operands[index];
+    return entry < 0 ? this.#large[-1 - entry] : entry;
   }
 }
 
