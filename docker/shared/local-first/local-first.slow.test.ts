@@ -5,8 +5,10 @@ import { seededBugsConformance } from '../../../harness/kit/testing/seeded-bugs-
 import { simulatedTrial } from '../../../harness/kit/testing/simulated-trial.ts';
 
 for (const name of ['yjs', 'automerge', 'loro']) {
-  const { default: system } = (await import(`../${name}/system.ts`)) as { default: System };
-  const { default: catalog } = (await import(`../${name}/seeded-bugs.ts`)) as { default: ProductCatalog };
+  const { default: system } = (await import(`../../products/${name}/system.ts`)) as { default: System };
+  const { default: catalog } = (await import(`../../products/${name}/seeded-bugs.ts`)) as {
+    default: ProductCatalog;
+  };
   seededBugsConformance(system, { bugs: {}, ...catalog });
 
   test(`a seed repeats a run of ${name}, although the library stays loaded`, async () => {
