@@ -40,7 +40,11 @@ export const thresholds = {
 
 /**
  * Returns the configuration file entries for the thresholds. etcd ignores any entry that its version does not
- * recognize.
+ * recognize, so each threshold appears under all of its names.
+ *
+ * Version 3.7 has dropped the names that begin with `experimental`, and version 3.6 refuses a file that has both the old
+ * and the new name. Its test for that is case-sensitive, whereas the file is read without regard to case, so the old
+ * names are capitalized.
  */
 function thresholdsOf(options: Settings['options']): object {
   const valueOf = (name: keyof typeof thresholds): number => {
@@ -53,10 +57,12 @@ function thresholdsOf(options: Settings['options']): object {
     // Older versions of etcd have no flag for the number of catch-up entries, but accept the setting under the name of
     // its Go struct field.
     SnapshotCatchUpEntries: valueOf('catch-up-entries'),
-    'experimental-snapshot-catch-up-entries': valueOf('catch-up-entries'),
+    'Experimental-snapshot-catch-up-entries': valueOf('catch-up-entries'),
+    'snapshot-catchup-entries': valueOf('catch-up-entries'),
     'auto-compaction-mode': 'periodic',
     'auto-compaction-retention': `${valueOf('history-seconds')}s`,
-    'experimental-compaction-batch-limit': valueOf('compaction-batch'),
+    'Experimental-compaction-batch-limit': valueOf('compaction-batch'),
+    'compaction-batch-limit': valueOf('compaction-batch'),
     'backend-batch-interval': valueOf('commit-interval') * 1e6,
   };
 }
