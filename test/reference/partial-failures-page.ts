@@ -4,10 +4,10 @@ import { join } from 'node:path';
 
 /** The options with which each system is measured. */
 export const SYSTEMS: Readonly<Record<string, string>> = {
-  etcd: '-w register --option version=3.5.30',
+  etcd: '-w register',
   zookeeper: '-w register --runtime docker --option version=3.9.6',
   nats: '-w register --option version=2.15.1',
-  consul: '-w register --runtime docker',
+  consul: '-w register',
   mongodb: '-w register',
   patroni: '-w register --runtime docker --option version=4.1.5',
 };

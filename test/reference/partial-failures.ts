@@ -1,7 +1,7 @@
 /**
  * `node test/reference/partial-failures.ts [SYSTEM…] [FAILURE…]` measures the cells of
- * docs/results/partial-failures.md, which takes up to two minutes for each. It needs Docker and `mongod`. Run
- * `npm run docs` afterward.
+ * docs/results/partial-failures.md, which takes up to two minutes for each. It needs Docker, `consul`, `etcd` and
+ * `mongod`. Run `npm run docs` afterward.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
