@@ -25,8 +25,8 @@ export interface RealSwarmOptions extends Pick<Plan, 'night'>, Pick<EngineOption
    */
   readonly reported?: readonly string[];
   /**
-   * Whether a swarm on real nodes also goes on after a violation that is not known. By default, it does if it chooses
-   * among several workloads.
+   * Whether a swarm on real nodes also goes on after a violation that is not known. By default, it does unless it asks
+   * about one workload, model or seeded bug.
    */
   readonly keepsGoing?: boolean;
 }
