@@ -135,9 +135,9 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'the last output of a node'),
     async () => {
       const words = '--nodes 1 --upgrade crash=start --quorum always --time 3s --with within=500'.split(' ');
       const { code, stdout, result, page } = await run(CRASHING, ...words);
-      expect(code, stdout).toBe(2);
+      expect(code, stdout).toBe(1);
       expect(stdout).toMatch(
-        /n1 stopped with exit code 1 after starting with the new version\. Its last output:.*RangeError/s,
+        /n1 crashed with exit code 1 while it was starting with the new version\. Its last output:.*RangeError/s,
       );
       expect(result.versions?.map(({ release }) => release)).toEqual(['old', 'new', 'old']);
       expect(page).toMatch(

@@ -59,11 +59,11 @@ describe.skipIf(missing)(unless(missing, 'an application in a compose file'), { 
     { tags: 'exhaustive' },
     async () => {
       const command = [join(SHOP, 'system.ts'), '--nemesis', 'swarm', '--time', '12s'];
-      // This run goes first and alone, because it builds the images.
       const correct = await resultOf(command);
       expect(correct.verdict, correct.sentence).toBe('pass');
       const bugs = ['no-idempotency-key', 'no-sweep', 'check-then-insert'];
-      const results = await Promise.all(bugs.map((BUG) => resultOf(command, { BUG })));
+      // The runs take turns, because an overloaded machine would make them undecided.
+      const results = await Array.fromAsync(bugs, (BUG) => resultOf(command, { BUG }));
       // A swarm interrupts the worker several times, so an order may be charged more than twice.
       expect(results.map(({ sentence }) => sentence)).toEqual(
         ['[2-9]', '0', '[2-9]'].map(
