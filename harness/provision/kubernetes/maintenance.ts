@@ -24,9 +24,10 @@ const PACKAGE = '@kubernetes/client-node';
 const REMOVE_TIMEOUT_MS = 60_000;
 /**
  * A shorter timeout for a run's containers to exit. It applies if all remaining containers are on machines that have
- * stopped responding.
+ * stopped responding. Such a machine may have lost only its agent, and a busy kubelet then needs more than 5 s to report
+ * that the containers have exited.
  */
-const LOST_TIMEOUT_MS = 5_000;
+const LOST_TIMEOUT_MS = 15_000;
 const POLL_MS = 100;
 
 /** The entry that a run adds to the run registry before it creates anything in a cluster. */
