@@ -14,18 +14,21 @@ function problemOf(history: History, order: readonly number[]): string | undefin
   const missing = operations.find(({ id, outcome }) => outcome === 'ok' && !order.includes(id));
   if (missing || new Set(order).size < order.length) return 'an operation is missing or repeated';
   const state = new Map<unknown, unknown>();
+  const calls = new Map<unknown, number>();
   const latest = new Map<number, number>();
   for (const id of order) {
-    const { f, key, input, output, outcome, session } = operations[id];
+    const { f, key, input, output, outcome, session, call, return: returned } = operations[id];
     if (outcome === 'fail' || id < (latest.get(session) ?? -1)) return `${id} is out of place`;
     latest.set(session, id);
     const value = state.get(key) ?? null;
     if (f === 'read' && output !== value) return `${id} reads another value`;
-    if (f === 'write') state.set(key, input);
+    const write = (written: unknown): void => void (state.set(key, written), calls.set(key, call));
+    if (f === 'write') write(input);
     if (f !== 'cas') continue;
     const [from, to] = input as readonly unknown[];
     if ((from === value) === (output === false)) return `${id} has another result`;
-    if (from === value) state.set(key, to);
+    if (from !== value && (calls.get(key) ?? -1) > returned) return `${id} is explained by a later write`;
+    if (from === value) write(to);
   }
   return undefined;
 }
@@ -82,4 +85,12 @@ test('a write that began later does not explain a rejected compare-and-set', () 
 A  |─ write 1 ─|                                           |─ write 2 ─|
 B                |─ read → 1 ─| |─ cas [1,3] → false ─|`);
   expect(orderOf(history)).toBeUndefined();
+});
+
+test('a later write waits for a rejected compare-and-set whose session is behind', () => {
+  const history = historyFromPicture(`
+A  |─ cas [7,4] → false ─| |─ cas [7,5] → false ─| |─ cas [7,6] → false ─|
+B                                                                                 |─ write 1 ─|
+C                                                                                               |─ read → 1 ─|`);
+  expect(problemOf(history, orderOf(history) ?? [])).toBeUndefined();
 });

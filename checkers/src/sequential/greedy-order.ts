@@ -1,6 +1,6 @@
 import { INFO, OK } from '../history/outcome-codes.ts';
 import { Budget } from '../tools/budget.ts';
-import { indexesBy, type Groups } from '../tools/groups.ts';
+import { grouped, indexesBy, type Groups } from '../tools/groups.ts';
 import {
   INITIAL,
   isRefusal,
@@ -24,7 +24,7 @@ const BYTES_PER_OPERATION = 80;
  * Most stores apply the writes to a key in real-time order, however stale their reads are. This function therefore
  * fixes the order of each key's values first, as the zones of Gibbons and Korach (1997) would. It then executes every
  * operation as soon as its session allows it and its result is correct, but never overwrites a value that still has
- * readers. A stale read thus moves back in time, and takes the earlier operations of its session with it.
+ * readers, or that a rejected compare-and-set needs. A stale read thus moves back in time, and takes the earlier operations of its session with it.
  */
 export function greedyOrder(txns: Transactions, budget: Budget = new Budget()): Int32Array | undefined {
   const accesses =
@@ -43,16 +43,16 @@ export function greedyOrder(txns: Transactions, budget: Budget = new Budget()): 
   const unread = new Int32Array(values);
   for (let value = 0; value < values; value++)
     unread[value] = readers.start[value + 1] - readers.start[value];
-  /** For each key, when the write of its current value was invoked. */
-  const writtenAt = new Float64Array(txns.keys.length).fill(-Infinity);
   const isDone = new Uint8Array(length);
+  const earliestRejection = earliestRejections(txns, refusers.members, isDone);
   const isReady = (t: number): boolean => {
     if (isDone[t] === 1 || (previous[t] >= 0 && isDone[previous[t]] === 0)) return false;
     const value = current[key[start[t]]];
     if (refuses[t] === value || (reads[t] >= 0 && reads[t] !== value)) return false;
-    // No model lets a write from the future explain a rejected compare-and-set.
-    if (refuses[t] >= 0 && writtenAt[key[start[t]]] > txns.return[t]) return false;
-    return writes[t] < 0 || (overwriter[value] === t && unread[value] === (reads[t] < 0 ? 0 : 1));
+    if (writes[t] < 0) return true;
+    // No model lets a write from the future explain a rejected compare-and-set, so the write waits for it.
+    if (txns.call[t] > earliestRejection(key[start[t]])) return false;
+    return overwriter[value] === t && unread[value] === (reads[t] < 0 ? 0 : 1);
   };
 
   /** The transactions that may have become ready. Each one is added a bounded number of times. */
@@ -77,13 +77,32 @@ export function greedyOrder(txns: Transactions, budget: Budget = new Budget()): 
     const k = key[start[t]];
     if (reads[t] >= 0) unread[reads[t]]--;
     if (writes[t] >= 0) {
-      writtenAt[k] = txns.call[t];
       consider(refusers, current[k]);
       consider(readers, (current[k] = writes[t]));
     }
     if (unread[current[k]] <= 1 && overwriter[current[k]] >= 0) candidates.push(overwriter[current[k]]);
   }
   return done === total ? order : undefined;
+}
+
+/**
+ * Returns a function that gives, for a key, the earliest return among its `rejected` compare-and-sets that are not done,
+ * or infinity if all are done. All calls of the function together take linear time.
+ */
+function earliestRejections(
+  { keys, key, start, return: returned }: Transactions,
+  rejected: Int32Array,
+  isDone: Uint8Array,
+): (key: number) => number {
+  const inOrder = rejected.toSorted((a, b) => returned[a] - returned[b]);
+  const { start: first, members } = grouped(keys.length, (add) => {
+    for (const t of inOrder) add(key[start[t]], t);
+  });
+  const next = first.slice();
+  return (k) => {
+    while (next[k] < first[k + 1] && isDone[members[next[k]]] === 1) next[k]++;
+    return next[k] < first[k + 1] ? returned[members[next[k]]] : Infinity;
+  };
 }
 
 /**
