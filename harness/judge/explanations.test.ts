@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { Annotation } from '../record/annotations.ts';
-import { noAnswerIn } from '../support/error-kinds.ts';
+import { ABANDONED, noAnswerIn } from '../support/error-kinds.ts';
 import { groupsOf } from './explanations.ts';
 import { judgeErrors } from './judge-errors.ts';
 import { overloadIn, starvationFindings } from './overload.ts';
@@ -55,6 +55,12 @@ test.each<readonly [string, Given, string]>([
     { operations: error(20, 'oops', { node: 'n2' }), faults: [KILL] },
     '0 0',
   ],
+  [
+    'an operation that was abandoned before the final phase',
+    { operations: [...error(20, ABANDONED), { at: 25 }], annotations: [[30, 'interrupted', 'a full disk']] },
+    '0 0',
+  ],
+  ['the same message in a complete run', { operations: [...error(20, ABANDONED), { at: 25 }] }, '1 0'],
   ['an error before a fault', { operations: error(4), faults: [KILL] }, '1 0'],
   ['an error long after a fault', { operations: error(26), faults: [KILL] }, '1 0'],
   ['the same before the next fault', { operations: error(26), faults: [KILL, { from: 40, to: 41 }] }, '0 0'],

@@ -3,7 +3,13 @@ import { AFTERMATH_NS, isCloseTo } from 'knossos-js/authoring';
 import { FAIL, OK } from 'knossos-js/results';
 import { annotationsNamed, type Annotation } from '../record/annotations.ts';
 import type { Plan } from '../record/plan.ts';
-import { isNoAnswer, LATE_ANSWER_NS, MAX_LATE_ANSWER_NS, soundsLikeDamage } from '../support/error-kinds.ts';
+import {
+  ABANDONED,
+  isNoAnswer,
+  LATE_ANSWER_NS,
+  MAX_LATE_ANSWER_NS,
+  soundsLikeDamage,
+} from '../support/error-kinds.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { countWithoutEvaluations } from './evaluations.ts';
 import { AFTER_STALL_NS, damageIn, disturbancesIn, expectedIn, type Mishap } from './explanations.ts';
@@ -93,6 +99,8 @@ export function judgeErrors(
     const [from, to] = [callTime[id] as number, returnTime[id] as number];
     // An operation that never ended belongs to a run that was cut short.
     if (to === Infinity || (what === callbacks?.f && withdrawn.has(key[id] as number))) continue;
+    // If only the load was interrupted, as by a full disk, the final phase follows the abandoned operations.
+    if (message === ABANDONED && stop < Infinity) continue;
     const isRefusal =
       outcome[id] === FAIL ? !isTimeout[index] && !unexpected.has(message) : routine.has(message);
     add({ what, message, from, to, node: nodes[node[id] as number] }, isRefusal, isDamage[index] === true);

@@ -15,6 +15,9 @@ export const noAnswerIn = (ms: number): string => `no answer in ${ms} ms`;
 /** Returns whether a message was produced by {@link noAnswerIn}. */
 export const isNoAnswer = (message: string): boolean => kindOfError(message) === kindOfError(noAnswerIn(0));
 
+/** The error message for an operation that Labrys has abandoned, because the load had to end at once. */
+export const ABANDONED = 'the run was interrupted';
+
 const NUMBER_OR_ID = /\b(?=[a-f]*\d)(?:0x)?[\da-f]{8,}(?:-[\da-f]{4,})*\b|\d+/gi;
 
 /** Replaces the numbers and ids in an error message with `#`, so that errors of one kind can be counted together. */

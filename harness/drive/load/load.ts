@@ -2,7 +2,7 @@ import { inspect } from 'node:util';
 import type { Key, Operations, Outcome } from 'knossos-js';
 import type { Call, CallEnding, Client } from '../../client.ts';
 import { ClientFailure, EnvironmentError, UsageError } from '../../errors.ts';
-import { noAnswerIn } from '../../support/error-kinds.ts';
+import { ABANDONED, noAnswerIn } from '../../support/error-kinds.ts';
 import { isNotApplied } from '../../support/inspect-error.ts';
 import type { Phase } from '../../record/plan.ts';
 import type { Random } from '../../random.ts';
@@ -259,7 +259,7 @@ export class Load {
     const interrupt = (): void => {
       if (running.isStopped) return;
       running.stop();
-      for (const operation of this.#pending) this.#abandon(operation, 'the run was interrupted');
+      for (const operation of this.#pending) this.#abandon(operation, ABANDONED);
     };
     signal.addEventListener('abort', interrupt);
     if (signal.aborted) interrupt();
