@@ -288,15 +288,16 @@ function demo(): Row {
  * Returns the benchmark case for serializable transactions, which are checked against a weaker model. The history is in the format of the checkers AWDIT
  * and Plume, which `labrys check` can also read.
  */
-function transactions(count: number, model: 'read-committed' | 'causal'): Row {
+function transactions(count: number, model: 'read-committed' | 'causal', { retires = true } = {}): Row {
+  const load = { kind: 'register', transactions: count, clients: 10, keys: 1000, seed: 1 } as const;
   const write = (): string =>
-    simulatedTransactions({ kind: 'register', transactions: count, clients: 10, keys: 1000, seed: 1 })
+    simulatedTransactions({ ...load, ...(!retires && { writesPerKey: Infinity }) })
       .flatMap(({ p, ops }, id) =>
         ops.map(([f, key, value]) => `${f}(${key},${Number(value ?? 0)},${p},${id})\n`),
       )
       .join('');
   return {
-    name: `${count.toLocaleString('en')} transactions, 10 sessions, ${model}`,
+    name: `${count.toLocaleString('en')} transactions, 10 sessions, ${retires ? 'changing' : 'fixed'} keys, ${model}`,
     options: ['--model', model],
     write,
     others: { awdit: { arguments: ['check', '-i', model], valid: /^Consistent/m, write } },
@@ -338,6 +339,8 @@ const rows: readonly (() => Row)[] = [
   () => set(100_000),
   () => transactions(100_000, 'read-committed'),
   () => transactions(100_000, 'causal'),
+  () => transactions(100_000, 'read-committed', { retires: false }),
+  () => transactions(100_000, 'causal', { retires: false }),
   () => transactions(1_000_000, 'causal'),
   () => jepsen('list-append', 100_000),
   () => jepsen('rw-register', 100_000),
