@@ -8,7 +8,7 @@ A seeded bug is a deliberate mistake that can be switched on in one of Labrys' p
 
 Each bug is tested in a series of runs with consecutive seeds, and the *found* column shows how many of those runs reported a violation. The *options* column shows the options of the first run that found
 the bug. A row named \`correct\` counts the false positives when the system runs without any bug. The system's \`seeded-bugs.ts\` file lists the tests that such a row runs.
-Most of the \`correct\` rows, and most rows for real products, were measured with an earlier version of Labrys, which scheduled faults differently.
+Most rows for real products were measured with an earlier version of Labrys, which scheduled faults differently.
 `;
 
 const PROTOCOLS = `
