@@ -79,6 +79,7 @@ export const known: readonly KnownProblem[] = [
         'slice bounds out of range',
         'failed to find [SNAPSHOT-INDEX].snap.db',
         'failed to find database snapshot file',
+        'failed to recover v3 backend from snapshot',
       ],
     },
   },
@@ -87,5 +88,12 @@ export const known: readonly KnownProblem[] = [
     reason: 'A member of 3.4.23 can crash with a nil pointer in its compactor while it is starting.',
     issue: 'docker/products/etcd/README.md#known-problems',
     when: { message: ['v3compactor.(*Periodic).Run'] },
+  },
+  {
+    signature: '*/crash',
+    reason:
+      'A member can panic instead of shutting down, because it does not find its own ID among the members.',
+    issue: 'https://github.com/etcd-io/etcd/issues/21966',
+    when: { message: ['IsLocalMemberLearner'] },
   },
 ];

@@ -24,12 +24,16 @@ export interface Link {
   send(path: string, body: object): Promise<Reply>;
 }
 
-/** Formats a message without its headers and without the fields that have their default values, which etcd omits. */
+/**
+ * Formats a message without its headers and without the fields that have their default values, which etcd omits. An entry
+ * without a value also loses its lease, because version 3.7 omits that from most responses to `keys_only`.
+ */
 const textOf = (message: unknown): string =>
   JSON.stringify(message, (_, value: unknown) => {
     if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
+    const isKeyOnly = 'mod_revision' in value && 'version' in value && !(value as Entry).value;
     const fields = Object.entries(value).filter(
-      ([name, one]) => name !== 'header' && one && one.length !== 0,
+      ([name, one]) => name !== 'header' && !(isKeyOnly && name === 'lease') && one && one.length !== 0,
     );
     return Object.fromEntries(fields.toSorted(([a], [b]) => (a < b ? -1 : 1)));
   });
