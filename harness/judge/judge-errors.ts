@@ -51,8 +51,10 @@ export function judgeErrors(
     callbacks ? key.filter((_, id) => names[f[id] as number] === callbacks.withdrawnBy) : [],
   );
   const start = startOf(history, phases.find(({ what }) => what === 'final')?.time ?? Infinity);
-  // In an interrupted run, Labrys has abandoned the operations that ended after the last invocation.
+  // In an interrupted run, Labrys has abandoned the operations that ended after the last invocation. If the final phase
+  // still ran, as after a full disk, only their message identifies them.
   const stop = annotationsNamed(annotations, 'interrupted')[0] ? (callTime.at(-1) ?? Infinity) : Infinity;
+  const isAbandoned = ({ to, message }: Mishap) => to >= stop || (stop < Infinity && message === ABANDONED);
   // Labrys waits for late answers until the final phase begins.
   const waitedUntil = phases.find(({ what }) => what === 'final' || what === 'end')?.time ?? -Infinity;
   const [isExpected, damage] = [expectedIn(annotations, requires.expectedErrors), damageIn(annotations)];
@@ -82,10 +84,10 @@ export function judgeErrors(
   const found: JudgedErrors = { unexplained: [], violations: [], explained: [] };
   const slow: Mishap[] = [];
   const add = (mishap: Mishap, isRefusal: boolean, isDamage: boolean): void => {
-    const [{ what, node: at, message, from, to }, surprise] = [mishap, surprises.get(mishap.message)];
+    const [{ what, node: at, message, from }, surprise] = [mishap, surprises.get(mishap.message)];
     const hasDamage = (): boolean => damage.some((fault) => isCloseTo(fault, mishap));
     if (violating.has(message)) return void (hasDamage() || found.violations.push(mishap));
-    if (!isDamage && (isRefusal || to >= stop || (!surprise && from < start(what, at)))) return;
+    if (!isDamage && (isRefusal || isAbandoned(mishap) || (!surprise && from < start(what, at)))) return;
     if (isExpected(message)) return;
     if (surprise) found.unexplained.push({ ...mishap, surprise });
     else if ((!isDamage && isCloseTo(disturbed, mishap)) || hasDamage()) found.explained.push(mishap);
@@ -99,8 +101,6 @@ export function judgeErrors(
     const [from, to] = [callTime[id] as number, returnTime[id] as number];
     // An operation that never ended belongs to a run that was cut short.
     if (to === Infinity || (what === callbacks?.f && withdrawn.has(key[id] as number))) continue;
-    // If only the load was interrupted, as by a full disk, the final phase follows the abandoned operations.
-    if (message === ABANDONED && stop < Infinity) continue;
     const isRefusal =
       outcome[id] === FAIL ? !isTimeout[index] && !unexpected.has(message) : routine.has(message);
     add({ what, message, from, to, node: nodes[node[id] as number] }, isRefusal, isDamage[index] === true);
