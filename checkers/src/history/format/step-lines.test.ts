@@ -29,3 +29,11 @@ test('the steps of a Plume file are grouped into transactions, whether its lines
     { numRuns: runs(100) },
   );
 });
+
+test('a file with thousands of steps keeps all of them', () => {
+  const numbers = Array.from({ length: 3000 }, (_, i) => i + 1);
+  const { history } = readHistory(numbers.map((i) => `w(${i},${2 * i},0,${i})\n`).join(''), {
+    format: 'plume',
+  });
+  expect([...history].map(({ output }) => output)).toEqual(numbers.map((i) => [['w', i, 2 * i]]));
+});
