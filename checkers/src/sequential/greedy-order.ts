@@ -24,7 +24,8 @@ const BYTES_PER_OPERATION = 80;
  * Most stores apply the writes to a key in real-time order, however stale their reads are. This function therefore
  * fixes the order of each key's values first, as the zones of Gibbons and Korach (1997) would. It then executes every
  * operation as soon as its session allows it and its result is correct, but never overwrites a value that still has
- * readers, or that a rejected compare-and-set needs. A stale read thus moves back in time, and takes the earlier operations of its session with it.
+ * readers, or that a rejected compare-and-set needs. A stale read thus moves back in time, and takes the earlier
+ * operations of its session with it.
  */
 export function greedyOrder(txns: Transactions, budget: Budget = new Budget()): Int32Array | undefined {
   const accesses =
