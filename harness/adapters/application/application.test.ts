@@ -19,8 +19,11 @@ function after(...responses: readonly string[]): Exchanges {
   return exchanges;
 }
 
+const withOwnDriver = (exchanges: Exchanges): Exchanges =>
+  Object.assign(exchanges, { hasOwnDriver: () => true });
+
 const evaluate = (check: Check, ...responses: readonly string[]) =>
-  evaluation(check as () => unknown, after(...responses), () => false);
+  evaluation(check as () => unknown, after(...responses));
 
 /** Describes how a call has ended, and whether it certainly had no effect. */
 const describe = (error: Error): string =>
@@ -28,8 +31,8 @@ const describe = (error: Error): string =>
     ? 'violation'
     : `${endingOfError(error)}${error.name === 'NotApplied' ? ' without effect' : ''}`;
 
-const act = (action: () => unknown, exchanges: Exchanges, hasOwnDriver = false): Promise<string> =>
-  resultOfAction(action, exchanges, () => hasOwnDriver).then(() => 'answer', describe);
+const act = (action: () => unknown, exchanges: Exchanges): Promise<string> =>
+  resultOfAction(action, exchanges).then(() => 'answer', describe);
 
 const fails = () => assert.equal(2, 1);
 const failsInJest = () => {
@@ -72,8 +75,8 @@ test.for<[string[], () => unknown, string]>([
 });
 
 test('an error of a function that has its own driver is an outage, unless it is a programming error', async () => {
-  expect(await act(throws, after('POST a 201'), true)).toBe('outage');
-  expect(await act(() => (undefined as never)['paid'], after(), true)).toBe('surprise');
+  expect(await act(throws, withOwnDriver(after('POST a 201')))).toBe('outage');
+  expect(await act(() => (undefined as never)['paid'], withOwnDriver(after()))).toBe('surprise');
 });
 
 const responses = fc.array(

@@ -67,7 +67,6 @@ export async function startApplication(
 ): Promise<StartedWorkload> {
   const { time } = run;
   const services: RunningServices = { all: run.services };
-  const hasOwnDriver = (): boolean => services.hasOwnDriver === true;
   const random = seeded(run.seed).fork('clients');
   await setUp(definition, run, services);
   const log = new CallLog();
@@ -113,11 +112,7 @@ export async function startApplication(
     try {
       const missing = prerequisites.find((name) => !Object.hasOwn(earlier, name));
       if (missing !== undefined) throw new NotApplied(`${missing} has not succeeded on this key`);
-      const result = await resultOfAction(
-        () => definition.actions[action]?.(context),
-        exchanges,
-        hasOwnDriver,
-      );
+      const result = await resultOfAction(() => definition.actions[action]?.(context), exchanges);
       reportRequests(call, exchanges.ended);
       end('ok', result);
       if (probe) return { result };
@@ -166,7 +161,7 @@ export async function startApplication(
           return String(key);
         },
       };
-      const outcome = evaluation(() => invariant.check(context), exchanges, hasOwnDriver);
+      const outcome = evaluation(() => invariant.check(context), exchanges);
       return await (invariant.kind === 'eventually'
         ? spoiled.check(`${invariant.name} ${key}`, exchanges, outcome)
         : outcome);

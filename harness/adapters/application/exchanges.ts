@@ -60,6 +60,8 @@ export class Exchanges {
   /** The writes that have been sent and have not ended yet. They may still take effect. */
   readonly pendingWrites = new Set<object>();
   readonly #inProgress = new Set<Promise<unknown>>();
+  /** Returns whether the test may reach a service in a way that Labrys cannot see. */
+  hasOwnDriver = (): boolean => false;
 
   /** Records a response, and returns the error to throw unless it is an answer. */
   responded(request: Request, status: number, message: string, ending: CallEnding): Error | undefined {
@@ -127,35 +129,31 @@ interface Published {
   readonly error?: unknown;
 }
 
+/** Connections are shared, so the asynchronous context of a response may belong to another call than its request. */
+const owners = new WeakMap<object, Exchanges | undefined>();
 let isSubscribed = false;
 
 function subscribeOnce(): void {
   if (isSubscribed) return;
   isSubscribed = true;
-  // Connections are shared, so the asynchronous context of a response may belong to another call than its request.
-  const owners = new WeakMap<object, Exchanges | undefined>();
-  const onEnd = ({ request, response, error }: Published): void => {
-    const { method, path, host, origin = host } = request;
-    const sent = { method, target: `${origin}${path}`, node: origin };
-    const status = response?.statusCode;
-    const owner = owners.get(request);
-    if (owner === undefined) return;
-    if (status === undefined || status >= 200) owner.pendingWrites.delete(request);
-    if (status === undefined) owner.failed(sent, error);
-    else if (status >= 200)
-      owner.responded(sent, status, `${idOf(sent)} returned ${status}`, endingOfStatus(sent, status));
-  };
-  for (const name of ['undici:request:create', 'http.client.request.created'])
-    subscribe(name, (message) => {
-      const [{ request }, owner] = [message as Published, current.getStore()];
-      owners.set(request, owner);
-      if (!isRead(request)) owner?.pendingWrites.add(request);
-    });
-  for (const name of [
-    'undici:request:headers',
-    'undici:request:error',
-    'http.client.response.finish',
-    'http.client.request.error',
-  ])
-    subscribe(name, (message) => onEnd(message as Published));
+  for (const name of ['undici:request:create', 'http.client.request.created']) subscribe(name, onStart);
+  for (const name of ['undici:request:headers', 'http.client.response.finish']) subscribe(name, onEnd);
+  for (const name of ['undici:request:error', 'http.client.request.error']) subscribe(name, onEnd);
+}
+
+function onStart(message: unknown): void {
+  const { request } = message as Published;
+  owners.set(request, current.getStore());
+  if (!isRead(request)) current.getStore()?.pendingWrites.add(request);
+}
+
+function onEnd(message: unknown): void {
+  const { request, response, error } = message as Published;
+  const { method, path, host, origin = host } = request;
+  const sent = { method, target: `${origin}${path}`, node: origin };
+  const [owner, status] = [owners.get(request), response?.statusCode];
+  if (status !== undefined && status < 200) return;
+  owner?.pendingWrites.delete(request);
+  if (status === undefined) owner?.failed(sent, error);
+  else owner?.responded(sent, status, `${idOf(sent)} returned ${status}`, endingOfStatus(sent, status));
 }

@@ -5,7 +5,7 @@ import { NotApplied, RoutineError, Surprise, Violation } from '../../errors.ts';
 import { isMistake, isNotApplied, isViolation, withCauses } from '../../support/inspect-error.ts';
 import type { Evaluation } from '../../workload.ts';
 import { idOf, isRead, type EndedRequest, type Exchanges } from './exchanges.ts';
-import { isDeclaredAnswer, quote } from './services.ts';
+import { contentOf, isDeclaredAnswer, quote } from './services.ts';
 
 /** The error of a call that has had no effect, because a service responded with a status such as 409. */
 export class Refused extends NotApplied {}
@@ -21,20 +21,19 @@ function endLike(
   return hasNoEffect ? new Refused(message, { cause: new Surprise(message) }) : new Surprise(message);
 }
 
-/**
- * Returns the error of a call whose function has thrown something other than a failed assertion.
- *
- * @param hasOwnDriver whether the test may reach a service in a way that Labrys cannot see
- */
-function errorOfCall(error: unknown, exchanges: Exchanges, hasOwnDriver: boolean): unknown {
-  if (isNotApplied(error) || isViolation(error)) return error;
-  const causes: readonly unknown[] = withCauses(error);
+/** Describes the failed assertion that a function has thrown. If it has thrown anything else, throws the error of the call. */
+function failedAssertionIn(thrown: unknown, exchanges: Exchanges): string {
+  // `Promise.any` collects the errors of all its attempts.
+  const errors: readonly unknown[] = thrown instanceof AggregateError ? thrown.errors : [thrown];
+  if (errors.every(isFailedAssertion) && errors[0]) return describeAssertion(errors[0]);
+  if (isNotApplied(thrown) || isViolation(thrown)) throw thrown;
+  const causes: readonly unknown[] = withCauses(thrown);
   const request =
     exchanges.ended.findLast((one) => causes.includes(one.error)) ?? exchanges.unanswered.at(-1);
-  if (request !== undefined) return endLike(request, exchanges);
-  if (isMistake(error) || hasOwnDriver) return error;
-  const thrown = `it threw “${quote(error instanceof Error ? error.message : String(error))}”`;
-  return new Surprise([thrown, ...exchanges.lastAnswers.slice(-1)].join(' after '), { cause: error });
+  if (request !== undefined) throw endLike(request, exchanges);
+  if (isMistake(thrown) || exchanges.hasOwnDriver()) throw thrown;
+  const what = `it threw “${quote(thrown instanceof Error ? thrown.message : String(thrown))}”`;
+  throw new Surprise([what, ...exchanges.lastAnswers.slice(-1)].join(' after '), { cause: thrown });
 }
 
 /** Describes a failed check together with its data. Throws a surprise instead if it may have lacked some of that data. */
@@ -44,42 +43,28 @@ function accusation(problem: string, { doubt, lastAnswers }: Exchanges): string 
 }
 
 /** Calls an action, and resolves with its result in a form that the history can store. Rejects unless it has succeeded. */
-export async function resultOfAction(
-  action: () => unknown,
-  exchanges: Exchanges,
-  hasOwnDriver: () => boolean,
-): Promise<unknown> {
+export async function resultOfAction(action: () => unknown, exchanges: Exchanges): Promise<unknown> {
   let result: unknown;
   try {
     result = await exchanges.during(action);
   } catch (thrown) {
-    const error = unwrapped(thrown);
-    if (!isFailedAssertion(error)) throw errorOfCall(error, exchanges, hasOwnDriver());
-    throw new Violation(accusation(`an assertion failed: ${describeAssertion(error)}`, exchanges));
+    throw new Violation(
+      accusation(`an assertion failed: ${failedAssertionIn(thrown, exchanges)}`, exchanges),
+    );
   }
   // An action may do without one of its reads, but not without a write, or without any answer.
   const hasAnswer = exchanges.ended.some(({ ending }) => ending === 'answer');
   const missing = exchanges.unanswered.findLast((one) => !isRead(one) || !hasAnswer);
   if (missing !== undefined) throw endLike(missing, exchanges);
   if (!(result instanceof Response)) return result;
-  const { status } = result;
   // Nobody has looked at such a response, so it must not acknowledge the call.
   if (!result.ok && !isDeclaredAnswer(result))
     throw new Surprise(`it returned the response when ${exchanges.lastAnswers.at(-1)}`);
-  const text = result.bodyUsed ? '' : await result.text();
-  try {
-    return { status, body: JSON.parse(text) as unknown };
-  } catch {
-    return { status, body: text };
-  }
+  return { status: result.status, body: contentOf(result.bodyUsed ? '' : await result.text()) };
 }
 
 /** Evaluates an invariant once. Rejects if it could not be evaluated, for example because a service was unreachable. */
-export async function evaluation(
-  check: () => unknown,
-  exchanges: Exchanges,
-  hasOwnDriver: () => boolean,
-): Promise<Evaluation> {
+export async function evaluation(check: () => unknown, exchanges: Exchanges): Promise<Evaluation> {
   let answer: unknown;
   try {
     answer = await exchanges.during(check);
@@ -88,9 +73,7 @@ export async function evaluation(
     if (answer !== undefined && typeof answer !== 'boolean')
       throw new TypeError(`it returned ${shown(answer)}, but it should return true or false, or use assert`);
   } catch (thrown) {
-    const error = unwrapped(thrown);
-    if (!isFailedAssertion(error)) throw errorOfCall(error, exchanges, hasOwnDriver());
-    return { violated: accusation(describeAssertion(error), exchanges) };
+    return { violated: accusation(failedAssertionIn(thrown, exchanges), exchanges) };
   }
   if (answer === false) return { violated: accusation('the check returned false', exchanges) };
   const missing = exchanges.unanswered.at(-1);
@@ -133,12 +116,6 @@ const isFailedAssertion = (error: unknown): error is AssertionError =>
     'matcherResult' in error ||
     error.constructor.name === 'JestAssertionError') &&
   !((error as AssertionError).actual instanceof Error);
-
-/** If every attempt of `Promise.any` has failed an assertion, returns the first of these errors. */
-const unwrapped = (error: unknown): unknown =>
-  error instanceof AggregateError && error.errors.every(isFailedAssertion)
-    ? (error.errors[0] ?? error)
-    : error;
 
 /** Describes a failed assertion in one line that includes the offending value. Node's own messages are multi-line diffs. */
 function describeAssertion(error: Partial<AssertionError> & Error): string {

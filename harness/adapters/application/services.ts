@@ -6,7 +6,7 @@ import type { RequestOptions, Services } from './types.ts';
 
 /** The maximum number of characters of a response that an error message quotes. */
 const MAX_QUOTE = 300;
-/** The number of bytes of an error page that are searched for a report of damaged data. */
+/** The number of characters of an error page that are searched for a report of damaged data. */
 const MAX_ERROR_PAGE = 2 ** 16;
 
 export const quote = (text: string): string => {
@@ -34,12 +34,12 @@ const NO_ROUTE = /404 page not found|default backend|no route|no such app|unable
 const declared = new WeakSet<Response>();
 export const isDeclaredAnswer = (response: Response): boolean => declared.has(response);
 
-/** Returns the value in a body, or undefined if the body is not JSON. */
-function jsonIn(body: ArrayBuffer): unknown {
+/** Returns the value in a body if that is JSON, and otherwise its text. */
+export function contentOf(body: string): unknown {
   try {
-    return JSON.parse(Buffer.from(body).toString());
+    return JSON.parse(body);
   } catch {
-    return undefined;
+    return body;
   }
 }
 
@@ -110,6 +110,7 @@ export function servicesFor(
   exchanges = new Exchanges(),
 ): Services {
   const { all } = running;
+  exchanges.hasOwnDriver = () => running.hasOwnDriver === true;
   // Ignore case, because `URL` converts host names to lowercase.
   const named = (name: string): readonly Service[] =>
     all.filter((one) => [one.name, one.replicaOf].some((own) => own?.toLowerCase() === name.toLowerCase()));
@@ -192,12 +193,12 @@ export function servicesFor(
       exchanges.pendingWrites.delete(request);
     }
     const { status, statusText, headers } = response;
-    const json = jsonIn(body);
-    const usual = endingOfStatus(request, status);
-    const isFailure = status < 300 && hasError(json, !isRead(request));
-    const ending = accept.includes(status) ? 'answer' : isFailure ? 'outage' : usual;
-    const page = Buffer.from(body).toString('utf8', 0, ending === 'answer' ? 4 * MAX_QUOTE : MAX_ERROR_PAGE);
-    const text = quote((ending !== 'answer' && passageAboutDamage(page)) || page);
+    const whole = Buffer.from(body).toString();
+    const content = contentOf(whole);
+    const isFailure = status < 300 && hasError(content, !isRead(request));
+    const usual = isFailure ? 'outage' : endingOfStatus(request, status);
+    const ending = accept.includes(status) ? 'answer' : usual;
+    const text = quote((ending !== 'answer' && passageAboutDamage(whole.slice(0, MAX_ERROR_PAGE))) || whole);
     const how = origin.redirected
       ? `was redirected to ${new URL(origin.url).pathname}, which returned`
       : 'returned';
@@ -209,7 +210,7 @@ export function servicesFor(
     if (error) throw error;
     // Both of these may be the effect of a fault, so they raise no doubt once the system has recovered.
     const endsWithConnection = !headers.has('content-length') && !headers.has('transfer-encoding');
-    if (!isFinal && endsWithConnection && status === 200 && isRead(request) && json === undefined)
+    if (!isFinal && endsWithConnection && status === 200 && isRead(request) && content === whole)
       exchanges.doubt ??= `the response may have been cut off when ${message}`;
     if (!isFinal && status === 404 && NO_ROUTE.test(text))
       exchanges.doubt ??= `a gateway may have responded when ${message}`;

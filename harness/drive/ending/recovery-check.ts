@@ -95,15 +95,12 @@ export class RecoveryCheck {
   }
 
   /**
-   * The nodes without which the others have acknowledged every kind of write, each with the time at which the run showed
-   * this. That excludes a node with a special role, such as a lock server.
+   * Returns the time at which the run showed that the others acknowledge every kind of write without this node. That never
+   * happens for a node with a special role, such as a lock server.
    */
-  get #dispensable(): ReadonlyMap<string, number> {
-    return new Map(
-      [...this.#withoutNode]
-        .filter(([, names]) => names.size === this.#names.size)
-        .map(([node, names]) => [node, Math.max(...names.values())]),
-    );
+  #dispensableAt({ name }: Node): number | undefined {
+    const names = this.#withoutNode.get(name);
+    return names?.size === this.#names.size ? Math.max(...names.values()) : undefined;
   }
 
   /** Records a failure to recover. It is a violation if this run has shown that the system is able to recover. */
@@ -129,11 +126,9 @@ export class RecoveryCheck {
       isStore && plan.faults.length > 0 && (this.#writes > 0 || steady.failedWrites >= LEAST_FAILED_WRITES);
     // The verdict already says so if no action has ever succeeded, or no write although there were no faults.
     if (this.#writes === 0 && steady.failedWrites > 0 && !mustWrite) return;
-    const [load, began, seconds] = [
-      this.#loadOf(phase, source),
-      time.now(),
-      this.#extended(RECOVERY_SECONDS),
-    ];
+    const load = this.#loadOf(phase, source);
+    const began = time.now();
+    const seconds = this.#extended(RECOVERY_SECONDS);
     if (mustWrite && !(await load(() => this.#acknowledgesWrite(seconds))))
       return this.recordFailure(`no write succeeded within ${seconds} s after all faults were healed`);
     const outages =
@@ -240,24 +235,22 @@ export class RecoveryCheck {
     const { plan, cluster, system, settings, time, traits, signal } = this.#request;
     // One of two nodes is not a majority, although it may have acknowledged a write that needed no agreement.
     if (cluster.nodes.length < 3) return [];
-    const known = new Set(this.#dispensable.keys());
+    const candidates = cluster.nodes.slice(plan.clients === 1 ? 1 : 0);
+    const known = candidates.filter((node) => this.#dispensableAt(node) !== undefined);
+    if (traits.mayNeedEveryNode) return known;
     const hasPeer = (node: Node): boolean =>
       cluster.nodes.some((other) => other !== node && system.serves?.(other) === system.serves?.(node));
-    const all = cluster.nodes
-      .slice(plan.clients === 1 ? 1 : 0)
-      .filter((node) => known.has(node.name) || hasPeer(node))
-      .toSorted((a, b) => Number(known.has(b.name)) - Number(known.has(a.name)));
-    if (traits.mayNeedEveryNode) return all.filter(({ name }) => known.has(name));
+    const all = [...new Set([...known, ...candidates.filter(hasPeer)])];
     if (!system.fixedLeader) return all;
     const leaders = await system.leaders?.(all, { settings, time, signal }).catch(() => undefined);
-    return all.filter(({ name }) => known.has(name) || leaders?.every(({ node }) => node !== name));
+    return all.filter((one) => known.includes(one) || leaders?.every(({ node }) => node !== one.name));
   }
 
   /** Returns whether the others serve while each of these nodes is down. If not, although they can, it records a violation. */
   async #toleratesLossOf([node, ...rest]: readonly Node[]): Promise<boolean> {
     if (node === undefined) return true;
     const { traits, cluster } = this.#request;
-    const before = this.#dispensable.get(node.name);
+    const before = this.#dispensableAt(node);
     const seconds = this.#extended(before === undefined ? OUTAGE_SECONDS.unknown : OUTAGE_SECONDS.known);
     const serves = (): Promise<boolean> => this.#servesWithout(node, seconds);
     // On real machines, try a second time, because another node may still have been catching up.

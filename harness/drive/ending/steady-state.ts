@@ -54,11 +54,7 @@ export interface Decline {
 /** Some calls, with the message of a recent failure among them. */
 type Tally = Share & { readonly message: string };
 const NO_CALLS: Tally = { calls: 0, failures: 0, message: '' };
-const oneCall = (isFailure: boolean, message = ''): Tally => ({
-  calls: 1,
-  failures: Number(isFailure),
-  message,
-});
+const oneCall = (failed: boolean, message = ''): Tally => ({ calls: 1, failures: Number(failed), message });
 const plus = (a: Tally, b: Tally): Tally => ({
   calls: a.calls + b.calls,
   failures: a.failures + b.failures,
