@@ -4,14 +4,10 @@ export const RESOURCE_FAILURES: readonly RegExp[] = [
   /\b(enospc|eio|enomem|emfile)\b/i,
 ];
 
-/**
- * HashiCorp's Raft library panics if it cannot save its term, its vote or its log. Its log is a Bolt database, which is mapped
- * into memory, so a read that the disk fails arrives as SIGBUS. That was seen with Consul 1.8.7.
- */
+/** HashiCorp's Raft library panics if it cannot save its term, its vote or its log. */
 export const OF_HASHICORP_RAFT: readonly RegExp[] = [
   ...RESOURCE_FAILURES,
   /^panic: failed to (save|store|persist)/,
-  /^fatal error: fault in b?bolt\./,
 ];
 
 /** InnoDB aborts if it cannot write or sync a file, and so does MySQL if it cannot write its binary log. */

@@ -23,6 +23,8 @@ export interface CrashCause {
   readonly message?: string | undefined;
   /** The function that failed and its source line, as far as they are known, such as `append_entry (log.c:31)`. */
   readonly place?: string | undefined;
+  /** True for `SIGBUS`, which the kernel sends if it cannot read or write a file that is mapped into memory. */
+  readonly isBusError?: true;
 }
 
 /** What is known about one crash. */
@@ -64,6 +66,7 @@ export function causeOf({ status, report, signaled, lines = [] }: CrashFacts): C
     title: (title ?? ending).replaceAll('/', ' '),
     message: message === signal ? undefined : message && truncate(message, MAX_MESSAGE),
     place: frame && placeOf(frame),
+    ...((signal === 'SIGBUS' || report?.isBusError) && { isBusError: true }),
   };
 }
 

@@ -37,6 +37,8 @@ export interface CrashReport {
   readonly isCertain: boolean;
   /** True if the process goes on after such a report, as it does after a data race. */
   readonly goesOn?: true;
+  /** True if the program has caught `SIGBUS`. */
+  readonly isBusError?: true;
   /** The index of the report's first line in the searched output. */
   readonly at: number;
 }
@@ -153,6 +155,7 @@ const goPanic: Read = ([start, first = ''], rest, before) => {
     message: logged === undefined ? first.replace(/ \[recovered.*\]$/, '') : `panic: ${logged}`,
     frames: panickingFrames(rest.slice(stack + 1)),
     isCertain: start === '',
+    ...(heading.some((line) => line.startsWith('[signal SIGBUS')) && { isBusError: true }),
   };
 };
 

@@ -84,6 +84,20 @@ export const CRASH_ROWS: readonly CrashRow[] = [
     says: /^n1 crashed with signal SIGSEGV/,
   },
   {
+    about: 'The kernel cannot provide a page of a mapped file while the disk fails',
+    troubles: 'bus-on-disk-error',
+    nemesis: 'disk-error',
+    verdict: 'pass',
+    says: /n1 stopped with signal SIGBUS because of disk-error/,
+  },
+  {
+    about: 'The node reads beyond the end of a mapped file, among kills',
+    troubles: 'bus,early',
+    nemesis: 'kill',
+    verdict: 'violation',
+    says: /^n1 crashed with signal SIGBUS/,
+  },
+  {
     about: 'The node exits with an error after a failed write, and its log is full of alarming words',
     troubles: 'alarming-log',
     nemesis: 'disk-error',

@@ -25,8 +25,6 @@ export default defineSystem({
   rate: 100,
   readySeconds: 90,
   ports: { s3: 3900, rpc: 3901, admin: 3903 },
-  // LMDB maps its file into memory, so the kernel reports a failed read with this signal.
-  failStops: [/^SIGBUS/],
   minNodes: () => 3,
   options: {
     consistency: {

@@ -38,10 +38,10 @@ export function rulingOn(
   excuses: readonly Excuse[],
   failStops: readonly RegExp[] = [],
 ): Ruling {
-  const { kind, message = '', title, place, exitStatus } = failure;
+  const { kind, message = '', title, place, exitStatus, isBusError } = failure;
   const denial = excuses.find(({ deniesResource }) => deniesResource);
   const isDeclared = failStops.some((pattern) => [message, title].some((text) => text.search(pattern) >= 0));
-  if (denial && (kind === 'stop' || (kind === 'assertion' && isDeclared)))
+  if (denial && (kind === 'stop' || (kind === 'assertion' && (isDeclared || isBusError))))
     return { is: 'stop', why: `because of ${denial.fault}` };
   if (kind !== 'stop') return { is: 'crash' };
   if (failure.release) return { is: 'refusal' };

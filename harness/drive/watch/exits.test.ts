@@ -62,6 +62,8 @@ const ASSERT = "db: log.c:7: save: Assertion `is_saved' failed.\n";
 const ASSERTED = "Assertion `is_saved' failed in save";
 const RACE =
   '==========\nWARNING: DATA RACE\nWrite at 0x1 by goroutine 7:\n  main.vote()\n      /a.go:3 +0x1\n\n';
+const BUS =
+  'fatal error: fault\n[signal SIGBUS: bus error code=0x2]\n\ngoroutine 7 [running]:\nmain.page()\n\t/a.go:3 +0x1\n';
 const thrown = (error: string): string => `${error}\n    at save (/db.js:1:1)\n\nNode.js v24.0.0\n`;
 const DISK = { fault: 'disk-full', deniesResource: true };
 const KILL = { fault: 'kill', deniesResource: false };
@@ -96,6 +98,11 @@ test.each<[number | string, string, Excuse | undefined, boolean, string | undefi
   ['SIGSEGV', '', DISK, true, 'SIGSEGV'],
   [139, '', DISK, true, 'SIGSEGV'],
   [66, RACE, DISK, true, 'data race in main.vote'],
+  ['SIGBUS', '', DISK, false, 'stop'],
+  ['SIGBUS', '', KILL, false, 'SIGBUS'],
+  [2, BUS, DISK, false, 'stop'],
+  [2, BUS, undefined, false, 'fatal error: fault in main.page'],
+  [2, BUS.replace('SIGBUS', 'SIGSEGV'), DISK, true, 'fatal error: fault in main.page'],
   ['SIGABRT', ASSERT, DISK, false, ASSERTED],
   ['SIGABRT', ASSERT, DISK, true, 'stop'],
   ['SIGABRT', ASSERT, KILL, true, ASSERTED],

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -50,6 +51,12 @@ static void apply(const char *verb, const char *key, const char *value)
     entry->value = next;
 }
 
+/* The kernel cannot provide a page of an empty file, and reports that as it reports a failed read. */
+static void read_mapped_file(void)
+{
+    *(volatile char *)mmap(NULL, 1, PROT_READ, MAP_SHARED, memfd_create("empty", 0), 0);
+}
+
 static void save(const char *verb, const char *key, const char *value)
 {
     char line[256];
@@ -59,6 +66,7 @@ static void save(const char *verb, const char *key, const char *value)
     if (is_saved) return;
     if (has("assert-on-disk-error")) assert(is_saved);
     if (has("null-on-disk-error")) nothing->value = line;
+    if (has("bus-on-disk-error")) read_mapped_file();
     perror("fatal: cannot write the journal");
     exit(1);
 }
@@ -78,6 +86,7 @@ static const char *serve(const char *verb, const char *key, const char *value)
     requests += has("early") ? 20 : 1;
     if (has("assert")) assert(requests < 400);
     if (has("null") && !strcmp(verb, "put") && requests > 150) compact();
+    if (has("bus") && !strcmp(verb, "put") && requests > 150) read_mapped_file();
     if (has("child") && requests == 100) {
         if (fork() == 0) compact();
         wait(NULL);
