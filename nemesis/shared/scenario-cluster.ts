@@ -105,8 +105,8 @@ export interface ScenarioCluster
    */
   killWhileSending(node: Node, peers: readonly Node[], ms: number): Promise<void>;
   /**
-   * Starts killed nodes and waits until they are ready. If they are not ready after 10 s, all links that the scenario
-   * has blocked are restored, because a node may need those links to start.
+   * Starts killed nodes and waits until they are ready. If they are not ready after 10 s, the scenario restores the links
+   * that it has blocked and starts the other nodes that it has killed, because a node may need them to become ready.
    */
   restart(...nodes: readonly Node[]): Promise<void>;
   /** Drops everything that is sent over the links. */

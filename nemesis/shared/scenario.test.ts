@@ -317,6 +317,36 @@ test('a restarted node that needs a link which the scenario has cut gets it back
   });
 });
 
+test.each(['by the scenario', 'at its end'])(
+  'a node that is restarted %s gets back a killed node that it needs, which starts only once',
+  async (when) => {
+    const testbed = memoryTestbed(3);
+    const base = faultContexts(testbed).context(1);
+    const [primary, replica] = testbed.nodes as [Node, Node];
+    const started: string[] = [];
+    const context: FaultContext = {
+      ...base,
+      async restart(node) {
+        started.push(node.name);
+        await base.restart(node);
+        while ((await primary.state()) === 'dead') await base.time.sleep(500);
+      },
+    };
+    const fault = scenario({
+      name: 'test',
+      about: 'for a test',
+      needs: ['kill'],
+      durationMs: 1000,
+      async run(cluster) {
+        await cluster.kill(primary, replica);
+        if (when === 'by the scenario') await cluster.restart(replica);
+      },
+    });
+    expect(await fault.inject(context, 'default')).toMatchObject({ evidence: { outcome: 'confirmed' } });
+    expect(started).toEqual(['n2', 'n1']);
+  },
+);
+
 test('a pause that a kill overtakes does not leave the scenario unconfirmed', async () => {
   const { evidence } = await runScenario(async (cluster) => {
     const node = cluster.nodes[0] as Node;

@@ -5,8 +5,8 @@ import type { Crash, ScenarioCluster } from '../scenario-cluster.ts';
 import { actOn, markAffected, noteStep, type ScenarioState } from './state.ts';
 
 /**
- * If a restart takes this long, all links that the scenario has blocked are restored, because the node may need them to
- * start.
+ * If a restart takes this long, the scenario restores the links that it has blocked and starts the nodes that it has
+ * killed, because the node may need them to become ready.
  */
 const BLOCKED_RESTART_MS = 10_000;
 /**
@@ -50,14 +50,18 @@ export function nodeSteps(state: ScenarioState): NodeSteps {
       await crash(node, how);
       noteStep(state, how, [node], how);
     }
-    // If the restart takes too long, restore the links that the scenario has blocked. Errors can be ignored here,
-    // because a link that stays blocked is reported when the scenario ends.
-    const timer = time.after(
-      BLOCKED_RESTART_MS,
-      () => void (state.keepsLinks || Promise.allSettled(state.unblocks.map((one) => one()))),
-    );
+    const timer = time.after(BLOCKED_RESTART_MS, () => void (state.keepsFaults || helpToStart(node)));
     await context.restart(node).finally(() => timer.cancel());
   }
+
+  /** Ignores errors, because a link that stays blocked or a node that stays down is reported when the scenario ends. */
+  const helpToStart = (node: Node): Promise<unknown> =>
+    Promise.allSettled([
+      ...state.unblocks.map((unblock) => unblock()),
+      ...[...state.down].map(async (other) => {
+        if (other !== node && (await other.state()) === 'dead') await bringBack(state, 'restart', [other]);
+      }),
+    ]);
 
   return {
     pause: (...nodes) => takeDown(state, nodes, PAUSE),
@@ -112,16 +116,17 @@ async function takeDown(
   let applying: Promise<void> | undefined;
   for (const node of nodes) {
     down.add(node);
-    effects.set(
-      node,
-      async () => {
-        // The scenario can end while a node is still shutting down. Restarting it before it has exited would do nothing.
-        if (applying) await applying.catch(() => {});
-        await undo(node);
-        down.delete(node);
-      },
-      { how: 'down', node },
-    );
+    let undoing: Promise<void> | undefined;
+    const undoOnce = async (): Promise<void> => {
+      // The scenario can end while a node is still shutting down. Restarting it before it has exited would do nothing.
+      if (applying) await applying.catch(() => {});
+      await undo(node).catch((error: unknown) => {
+        undoing = undefined;
+        throw error;
+      });
+      down.delete(node);
+    };
+    effects.set(node, () => (undoing ??= undoOnce()), { how: 'down', node });
   }
   const undos = nodes.map((node) => effects.get(node));
   markAffected(state, nodes);

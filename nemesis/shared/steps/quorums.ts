@@ -44,10 +44,10 @@ async function heal(state: ScenarioState, nodes: readonly Node[]): Promise<boole
       if (how === 'down') noteStep(state, verb, [node], verb);
     }
   };
-  state.keepsLinks = true;
+  state.keepsFaults = true;
   // The nodes start together, because each may be waiting for the others.
   const results = await Promise.allSettled(nodes.map(bringBack));
-  state.keepsLinks = false;
+  state.keepsFaults = false;
   return results.every(({ status }) => status === 'fulfilled');
 }
 

@@ -23,8 +23,8 @@ export interface ScenarioState {
   readonly unblocks: Undo[];
   /** The time until which messages may be on their way over links that were slow, in nanoseconds. */
   slowUntil?: number;
-  /** True while a quorum is being made healthy, which must work without the links that stay blocked. */
-  keepsLinks?: boolean;
+  /** True while a quorum is being made healthy, which must work without the links and the nodes that stay down. */
+  keepsFaults?: boolean;
 }
 
 /**
