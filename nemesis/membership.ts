@@ -117,7 +117,8 @@ class MembershipChange {
 
   async #removeOne(node: Node): Promise<string | undefined> {
     const { time, signal } = this.#context;
-    let refused = 'no other node is running';
+    // A follower only says that it is not the leader, so the last error of every node is kept.
+    const errors = new Map<Node, string>();
     for (const end = time.now() + removeMs * 1e6; time.now() < end && !signal.aborted;) {
       // The node itself comes last. It may be a leader to which the others do not forward the request.
       const isRunning = (await node.state()) === 'running';
@@ -132,12 +133,12 @@ class MembershipChange {
           await this.#members.remove(node, at);
           return void this.removed.push(node);
         } catch (error) {
-          refused = messageOf(error);
+          errors.set(at, messageOf(error));
         }
       }
       await time.sleep(againMs, signal).catch(() => {});
     }
-    return refused;
+    return [...new Set(errors.values())].join('; ') || 'no other node is running';
   }
 
   /** Adds the removed nodes back one at a time, because systems allow only one membership change at once. */

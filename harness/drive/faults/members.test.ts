@@ -21,6 +21,8 @@ interface Given {
   readonly hangs?: boolean;
   /** Whether a new node asks to join, instead of being added. */
   readonly joins?: boolean;
+  /** Whether a node that asks to join is first added as a learner. */
+  readonly addsLearner?: boolean;
   /** A member that lists n1 whatever happens. */
   readonly outdated?: string;
   readonly restartsOthers?: boolean;
@@ -73,6 +75,9 @@ function cluster(given: Given = {}) {
       remove: async ({ name }, at) => change(at, `remove ${name}`, undefined),
       [joins ? 'join' : 'add']: async ({ name }: Node, at: Node, _: unknown, as: MemberRole) =>
         change(at, `${joins ? 'join' : 'add'} ${name} as ${as}`, as),
+      ...(given.addsLearner && {
+        add: async ({ name }, at) => change(at, `add ${name} as learner`, 'learner'),
+      }),
       promote: async ({ name }, at) => change(at, `promote ${name}`, 'voter'),
       ...membership,
     },
@@ -124,6 +129,12 @@ test.each<readonly [string, Given, MemberRole, readonly string[]]>([
     { joins: true },
     'voter',
     ['kill n1', 'wipe n1', 'start n1', 'join n1 as voter at n2'],
+  ],
+  [
+    'it asks even if it has already been added in a lesser role',
+    { joins: true, addsLearner: true },
+    'voter',
+    ['kill n1', 'add n1 as learner', 'start n1', 'join n1 as voter'],
   ],
   [
     'such a node is removed before it is wiped',

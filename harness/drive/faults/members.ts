@@ -161,7 +161,7 @@ export function membersOf(
         await viaAnother(joining, `let ${node.name} join`, async (at) => {
           if ((await node.state()) === 'dead') return;
           // An earlier request may have succeeded without a response.
-          if (roleIn(await list(at), node) === undefined)
+          if (![as, 'voter'].includes(roleIn(await list(at), node) ?? ''))
             await request((context) => askToJoin(node, at, context, as));
           accepted(joining);
         });
