@@ -201,6 +201,23 @@ test.each<readonly [Given, RegExp, number]>([
   expect(Math.round(time.now() / 1e9)).toBe(seconds);
 });
 
+test('a cluster that has refused two nodes is not asked for long, until it accepts one again', async () => {
+  const refusing: string[] = [];
+  const { time, nodes, members, join } = cluster({ role: 'voter', refusing });
+  await time.run(() => members.remove(nodes[0], nodes[1]));
+  refusing.push('n2', 'n3');
+  const secondsToFail = async (): Promise<number> => {
+    const since = time.now();
+    await expect(join('learner')).rejects.toThrow('could list the members');
+    return Math.round((time.now() - since) / 1e9);
+  };
+  expect([await secondsToFail(), await secondsToFail(), await secondsToFail()]).toEqual([60, 60, 5]);
+  refusing.length = 0;
+  await join('learner');
+  refusing.push('n2', 'n3');
+  expect(await secondsToFail()).toBe(60);
+});
+
 test('the only voter may answer for itself', async () => {
   const members = [
     { node: 'n1', id: 'n1', role: 'voter' },

@@ -13,6 +13,8 @@ const retryMs = 200;
  * example, etcd rejects them for five seconds after a member has been unreachable.
  */
 const joinTimeoutMs = 60_000;
+/** Once this many nodes in a row have failed to join, the cluster is stuck, and further requests get only this long. */
+const STUCK = { joins: 2, timeoutMs: 5000 };
 const readyTimeoutMs = 5000;
 /** How long the nodes may take to agree on their members at the end of a run. */
 const agreeTimeoutMs = 30_000;
@@ -114,8 +116,40 @@ export function membersOf(
   const othersFor = ({ node, first }: Pick<Joining, 'node' | 'first'>): readonly Node[] =>
     othersOf(node, erasesItself ? nodes : nodes.filter(mayVote), first);
 
+  let failedJoins = 0;
+
+  /** Tries `work` on each running node in turn until it succeeds. Rejects if it has not succeeded after a minute. */
+  const askAnyOf = async <T>(
+    some: readonly Node[],
+    what: string,
+    work: (at: Node) => Promise<T>,
+  ): Promise<T> => {
+    const isStuck = failedJoins >= STUCK.joins;
+    const end = time.now() + (isStuck ? STUCK.timeoutMs : joinTimeoutMs) * 1e6;
+    for (; ; await time.sleep(retryMs)) {
+      let lastError: unknown = new Error('none of them is running');
+      for (const at of some) {
+        interrupted.throwIfAborted();
+        if ((await at.state()) !== 'running') continue;
+        try {
+          return await work(at);
+        } catch (error) {
+          lastError = error;
+        }
+      }
+      if (time.now() < end) continue;
+      const when = isStuck
+        ? `after ${failedJoins} failed attempts to join`
+        : `within ${joinTimeoutMs / 1000} s`;
+      const names = some.map(({ name }) => name).join(' ');
+      throw new Error(`none of ${names} could ${what} ${when}: ${messageOf(lastError)}`, {
+        cause: lastError,
+      });
+    }
+  };
+
   const viaAnother = <T>(joining: Joining, what: string, work: (at: Node) => Promise<T>): Promise<T> =>
-    askAnyOf(time, interrupted, othersFor(joining), what, work);
+    askAnyOf(othersFor(joining), what, work);
 
   const accepted = ({ node, as, onAccepted }: Joining): void => {
     unconfirmed.set(node, as);
@@ -176,7 +210,7 @@ export function membersOf(
 
   /** Looks up a node in the cluster's member list. The other nodes are asked first. */
   const memberOn = (node: Node, first?: Node) =>
-    askAnyOf(time, interrupted, [...othersFor({ node, first }), node], 'list the members', async (at) => {
+    askAnyOf([...othersFor({ node, first }), node], 'list the members', async (at) => {
       const listed = await list(at);
       // A removed node may still list itself as a member. Its own list is therefore trusted only if that list contains no
       // other voter that could be queried instead.
@@ -250,8 +284,8 @@ export function membersOf(
     let timer = time.after(restartMs, restartOthers);
     const joined = (erasesItself ? change : changeAndConfirm)(joining);
     joined.then(
-      () => (timer.cancel(), erasesItself && standings.set(node, as)),
-      () => timer.cancel(),
+      () => (timer.cancel(), (failedJoins = 0), erasesItself && standings.set(node, as)),
+      () => (timer.cancel(), failedJoins++),
     );
     return joined;
   };
@@ -313,33 +347,6 @@ const wipe = (node: Node): Promise<void> =>
 
 const othersOf = (node: Node, nodes: readonly Node[], first?: Node): readonly Node[] =>
   nodes.filter((one) => one !== node).toSorted((a, b) => Number(b === first) - Number(a === first));
-
-/** Tries `work` on each running node in turn until it succeeds. Rejects if it has not succeeded after a minute. */
-async function askAnyOf<T>(
-  time: Time,
-  interrupted: AbortSignal,
-  nodes: readonly Node[],
-  what: string,
-  work: (at: Node) => Promise<T>,
-): Promise<T> {
-  for (const end = time.now() + joinTimeoutMs * 1e6; ; await time.sleep(retryMs)) {
-    let lastError: unknown = new Error('none of them is running');
-    for (const at of nodes) {
-      interrupted.throwIfAborted();
-      if ((await at.state()) !== 'running') continue;
-      try {
-        return await work(at);
-      } catch (error) {
-        lastError = error;
-      }
-    }
-    if (time.now() >= end)
-      throw new Error(
-        `none of ${nodes.map(({ name }) => name).join(' ')} could ${what} within ${joinTimeoutMs / 1000} s: ${messageOf(lastError)}`,
-        { cause: lastError },
-      );
-  }
-}
 
 async function isReady({ system, settings, time }: Readiness, node: Node): Promise<boolean> {
   if ((await node.state()) !== 'running') return false;

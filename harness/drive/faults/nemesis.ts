@@ -453,8 +453,12 @@ export class Nemesis implements FaultKnowledge {
     const node = await this.#deadNode(fault);
     if (node) {
       const { exitStatus, lastLines } = await endingOf(node, this.#request.readiness);
-      const ending = exitStatus === undefined ? '' : `, but terminated${exitDescription(exitStatus)}`;
-      return new NodeError(node.name, `it did not start again after ${scheduled.fault}${ending}`, {
+      // If the last exit is still the kill, Labrys has not started the node, as when the cluster refused to add it.
+      const ending =
+        exitStatus?.signal === 'SIGKILL' && failure !== undefined
+          ? `, because ${failure}`
+          : exitStatus && `, but terminated${exitDescription(exitStatus)}`;
+      return new NodeError(node.name, `it did not start again after ${scheduled.fault}${ending ?? ''}`, {
         lastLines,
         hint,
       });

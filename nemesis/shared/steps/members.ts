@@ -71,8 +71,7 @@ export class RemovedMembers {
 
   /**
    * Makes all removed nodes rejoin as voters. Returns an error message for each node that failed, and retries those
-   * nodes on the next call. A real cluster has been asked for a minute by then, so the first failure ends the call, and the
-   * next call begins with the other nodes.
+   * nodes on the next call.
    */
   async returnAll(): Promise<readonly string[]> {
     const { note, scenario } = this.#state.context;
@@ -88,10 +87,6 @@ export class RemovedMembers {
         this.#requests.delete(node);
       } catch (error) {
         failures.push(messageOf(error));
-        if (!scenario.realNodes) continue;
-        this.#requests.delete(node);
-        this.#requests.set(node, requests);
-        break;
       }
     }
     return failures;
