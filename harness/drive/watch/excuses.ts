@@ -41,6 +41,9 @@ export function rulingOn(
   const { kind, message = '', title, place, exitStatus, isBusError } = failure;
   const denial = excuses.find(({ deniesResource }) => deniesResource);
   const isDeclared = failStops.some((pattern) => [message, title].some((text) => text.search(pattern) >= 0));
+  const isKilled = kind === 'stop' && exitStatus?.signal === 'SIGKILL';
+  if (isKilled && !failure.release && excuses.some(({ deniesResource }) => !deniesResource))
+    return { is: 'kill' };
   if (denial && (kind === 'stop' || (kind === 'assertion' && (isDeclared || isBusError))))
     return { is: 'stop', why: `because of ${denial.fault}` };
   if (kind !== 'stop') return { is: 'crash' };

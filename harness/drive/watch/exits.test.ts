@@ -119,6 +119,12 @@ test.each<[number | string, string, Excuse | undefined, boolean, string | undefi
   },
 );
 
+test('a kill is not ascribed to a disk that failed shortly before', async () => {
+  const { end, faults, outcome } = watched();
+  faults.excuses = [DISK, KILL];
+  expect(await outcome(() => end('SIGKILL', ''))).toEqual([]);
+});
+
 test('while the targets of a fault are unknown, only a failure that it might excuse has to wait', async () => {
   for (const [how, excuses, before, after] of [
     ['SIGSEGV', [DISK], 1, ['SIGSEGV']],
