@@ -120,6 +120,12 @@ export const known: readonly KnownProblem[] = [
     when: { versions: ['2.9.10'], options: { 'random-commands': ['interest'] } },
   },
   {
+    signature: ['*/stored data/wrong stored data', '*/stored data/wrong data during purge'],
+    reason: 'A server that replays a purge after a restart also removes the messages of other subjects.',
+    issue: 'https://github.com/nats-io/nats-server/issues/4196',
+    when: { versions: ['2.9.10'], after: ['admin', 'admin-crash'], message: ['has 0 of its 200 messages'] },
+  },
+  {
     signature: ['queue/total queue/duplicated', 'redelivery/redelivery/delivered after ack'],
     reason:
       'A leader confirms an acknowledgment without a majority, so its successor can deliver the message again.',

@@ -130,6 +130,8 @@ function configOf(self: Member, settings: Settings): object {
         ignore_slots: [{ type: 'logical' }],
         postgresql: {
           use_pg_rewind: true,
+          // Otherwise a former primary whose rewind was interrupted starts with its diverged log, and never becomes ready.
+          remove_data_directory_on_rewind_failure: true,
           parameters: { ...SETTINGS, synchronous_commit: settings.options['commit'] ?? 'on' },
         },
       },
