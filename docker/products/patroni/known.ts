@@ -1,4 +1,5 @@
 import type { KnownProblem } from 'labrys';
+import { LOST_WRITES } from '../../shared/lost-writes.ts';
 
 export const known: readonly KnownProblem[] = [
   {
@@ -25,13 +26,16 @@ export const known: readonly KnownProblem[] = [
     when: { during: ['leader change'], options: { replication: ['asynchronous'] } },
   },
   {
-    signature: [
-      ...['lost write', 'lost update', 'not linearizable'].map((kind) => `register/linearizable/${kind}`),
-      'set/set-full/lost',
-    ],
+    signature: LOST_WRITES,
     reason:
       'A primary that was paused can take the leader lock back from its successor, whose acknowledged writes are then lost.',
     issue: 'https://github.com/patroni/patroni/pull/2689',
     when: { versions: ['3.0.2'], after: ['pause', 'zombie-leader'], during: ['leader change'] },
+  },
+  {
+    signature: ['*/recovery', '*/no verdict/recovery'],
+    reason: 'A standby that was killed around a change of timeline can reject its own log at every start.',
+    issue: 'docker/products/patroni/README.md#known-problems',
+    when: { message: ['but previous recovered WAL file came from timeline'] },
   },
 ];

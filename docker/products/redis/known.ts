@@ -1,21 +1,5 @@
 import type { KnownProblem } from 'labrys';
-
-const under = (prefix: string, kinds: readonly string[]): string[] =>
-  kinds.map((kind) => `${prefix}/${kind}`);
-
-/** The dependency cycles that two primaries can cause. They never show an aborted or a half-finished transaction. */
-const CYCLES = ['G0', 'G1c', 'G-single-item', 'G-nonadjacent-item', 'G2-item'].flatMap((cycle) => [
-  cycle,
-  `${cycle}-process`,
-  `${cycle}-realtime`,
-]);
-
-const OF_REGISTERS = under('register/linearizable', [
-  'stale read',
-  'lost write',
-  'lost update',
-  'not linearizable',
-]);
+import { LOST_IN_REGISTERS, LOST_WRITES } from '../../shared/lost-writes.ts';
 
 const FAILOVER = {
   reason:
@@ -27,25 +11,11 @@ const FAILOVER = {
 /** The problems of asynchronous replication, which Redis and Valkey have both with Sentinel and in a cluster. */
 export const failoverProblems: readonly KnownProblem[] = [
   {
-    signature: [
-      ...OF_REGISTERS,
-      ...under('set/set-full', ['lost', 'stale']),
-      ...under('queue/linearizable', [
-        'lost',
-        'taken twice',
-        'not empty',
-        'out of order',
-        'not linearizable',
-      ]),
-      ...under('list-append/*', ['incompatible order', 'lost update', ...CYCLES]),
-      'counter/counter bounds/lost update',
-      'unique-ids/unique ids/duplicate id',
-      'bank/*/impossible balances',
-    ],
+    signature: LOST_WRITES,
     ...FAILOVER,
   },
   {
-    signature: OF_REGISTERS,
+    signature: LOST_IN_REGISTERS,
     reason:
       'Even with WAIT, a read can return a write that no replica has received, and a failover then discards that write.',
     issue: 'https://redis.io/docs/latest/commands/wait/',
@@ -64,7 +34,7 @@ export const known: readonly KnownProblem[] = [
   ...failoverProblems,
   {
     signature: [
-      ...under('sessions/causal', ['missed write', 'overwritten value', 'conflicting orders']),
+      ...['missed write', 'overwritten value', 'conflicting orders'].map((kind) => `sessions/causal/${kind}`),
       'sessions/convergence/lost',
       'sessions/convergence/resurrected',
     ],

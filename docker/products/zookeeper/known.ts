@@ -1,16 +1,7 @@
 import type { KnownProblem } from 'labrys';
+import { LOST_WRITES } from '../../shared/lost-writes.ts';
 
-const LOSSES = [
-  ...['stale read', 'lost write', 'lost update', 'not linearizable'].map(
-    (kind) => `register/linearizable/${kind}`,
-  ),
-  ...['lost', 'taken twice', 'not empty', 'out of order'].map((kind) => `queue/linearizable/${kind}`),
-  'set/set-full/lost',
-  'set/set-full/stale',
-  'counter/counter bounds/lost update',
-  'unique-ids/unique ids/duplicate id',
-  '*/stored data/wrong stored data',
-];
+const LOSSES = [...LOST_WRITES, '*/stored data/wrong stored data'];
 
 export const known: readonly KnownProblem[] = [
   {
@@ -33,6 +24,13 @@ export const known: readonly KnownProblem[] = [
       'A server does not sync the directory of a new transaction log, so a power failure can lose acknowledged writes.',
     issue: 'https://www.usenix.org/conference/osdi14/technical-sessions/presentation/pillai',
     when: { after: ['lost-names'] },
+  },
+  {
+    signature: '*/stored data/wrong stored data',
+    reason:
+      'A follower can fail with a null pointer while it synchronizes with its leader, and then lacks some transactions for good.',
+    issue: 'https://issues.apache.org/jira/browse/ZOOKEEPER-4394',
+    when: { versions: ['3.8.0'], after: ['leader change'], message: ['disagree about their znodes'] },
   },
   {
     signature: ['*/crash', '*/recovery', '*/no verdict/recovery', '*/no verdict/could not run'],
