@@ -28,7 +28,7 @@ export const known: readonly KnownProblem[] = [
   {
     signature: '*/stored data/wrong stored data',
     reason:
-      'A follower can fail with a null pointer while it synchronizes with its leader, and then lacks some transactions for good.',
+      'A follower whose synchronization with its leader has failed can lack some transactions for good.',
     issue: 'https://issues.apache.org/jira/browse/ZOOKEEPER-4394',
     when: { versions: ['3.8.0'], after: ['leader change'], message: ['disagree about their znodes'] },
   },
