@@ -16,7 +16,7 @@ import { orders } from './orders.ts';
  *   after healing.
  * - `-` lets one second pass.
  */
-function judge(text: string): Verdict {
+function judge(text: string, healedAt = 0): Verdict {
   const events: HistoryEvent[] = [];
   for (const [second, word] of text.split(' ').entries()) {
     if (word === '-' || word === '') continue;
@@ -31,7 +31,7 @@ function judge(text: string): Verdict {
     if (mark) add(second + 0.5, mark === '!' ? 'fail' : 'info');
     else add(second + 0.5, 'ok', isOrder ? undefined : [state, ...rest.split('/').slice(1).map(Number)]);
   }
-  return orders().check(tabulate(events).history, unlimited()) as Verdict;
+  return orders().check(tabulate(events).history, { ...unlimited(), healedAt }) as Verdict;
 }
 
 const wait = '- - - - - - - -';
@@ -60,6 +60,11 @@ test.each([
   const { valid, anomalies } = judge(text);
   expect(anomalies.map(({ kind, operations }) => [kind, operations])).toEqual(expected);
   expect(valid).toBe(expected.length === 0);
+});
+
+test('an unfinished order is no violation if its time limit has not begun, but a wrong charge still is', () => {
+  expect(judge(`order ~pending/0/0/0 ${wait} ~pending/0/0/0`, Infinity).anomalies).toEqual([]);
+  expect(judge('order confirmed/10/5/0', Infinity).valid).toBe(false);
 });
 
 test('the verdict is unknown if the services were still finishing other orders', () => {

@@ -55,7 +55,8 @@ export function orders<Ops extends Operations = Operations>({
     excusable: 'all',
     bytesPerOperation: 250,
     isSafety: true,
-    check: (history) => check(history, withinMs),
+    // The time limit begins when the faults are healed.
+    check: (history, { healedAt }) => check(history, healedAt === Infinity ? Infinity : withinMs),
   });
 }
 

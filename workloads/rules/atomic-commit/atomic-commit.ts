@@ -66,7 +66,8 @@ export function atomicCommit<Ops extends Operations = Operations>({
     excusable: 'same key',
     bytesPerOperation: 250,
     isSafety: true,
-    check: (history) => check(history, withinMs),
+    // The time limit begins when the faults are healed.
+    check: (history, { healedAt }) => check(history, healedAt === Infinity ? Infinity : withinMs),
   });
 }
 

@@ -41,7 +41,9 @@ export function redelivery({ withinMs = Infinity }: RedeliveryOptions = {}): Che
     excusable: 'same key',
     suggestedBy: having(['enqueue', 'receive']),
     bytesPerOperation: 400,
-    check: (history) => check(history, withinMs),
+    // A time limit begins when the faults are healed. `Infinity` would mean that there is no limit.
+    check: (history, { healedAt }) =>
+      check(history, healedAt === Infinity && withinMs < Infinity ? Number.MAX_VALUE : withinMs),
   });
 }
 
