@@ -126,6 +126,13 @@ export const known: readonly KnownProblem[] = [
     when: { versions: ['2.9.10'], after: ['admin', 'admin-crash'], message: ['has 0 of its 200 messages'] },
   },
   {
+    signature: 'watch/watches/repeated event',
+    reason:
+      'A consumer starts before the requested sequence number if its server has not reached that number yet.',
+    issue: 'docker/products/nats/README.md#known-problems',
+    when: { versions: ['2.9.10'], after: ['partition', 'kill', 'pause'], message: ['moved its watch'] },
+  },
+  {
     signature: ['queue/total queue/duplicated', 'redelivery/redelivery/delivered after ack'],
     reason:
       'A leader confirms an acknowledgment without a majority, so its successor can deliver the message again.',
