@@ -143,8 +143,12 @@ export class Operator {
         this.#diverged.delete(node);
         this.#uninformed.delete(node);
       }
-      // This statement does nothing if replication is already running.
-      await query('START REPLICA');
+      // This statement does nothing if replication is already running. It fails if a kill has left MariaDB without the relay
+      // log that it expects, so the next repair then sets up replication anew.
+      await query('START REPLICA').catch((error: unknown) => {
+        this.#uninformed.add(node);
+        throw error;
+      });
       return isUninformed ? `it follows ${this.#primary.name}` : undefined;
     });
   }
