@@ -132,6 +132,25 @@ test('silence is the time without an acknowledged write in which a majority was 
   expect(health([...around, ...refusals(5, 25), ...twoAreDown]).silence?.healthy).toBe(9);
   const scenario = fault('shifting-leaders', ['n1'], 8, 20, { finished: true });
   expect(health([...around, ...refusals(5, 25), ...scenario]).silence?.healthy).toBe(9);
+  const stopped = ['n1', 'n2'].flatMap((node): Event[] => [
+    {
+      type: 'mark',
+      name: 'stop',
+      what: `${node} stopped`,
+      time: 8e9,
+      nodes: [node],
+      details: { since: 8e9, lastLines: [] },
+    },
+    {
+      type: 'mark',
+      name: 'start',
+      what: `${node} was started`,
+      time: 20e9,
+      nodes: [node],
+      details: { since: 20e9 },
+    },
+  ]);
+  expect(health([...around, ...refusals(5, 25), ...stopped]).silence?.healthy).toBe(9);
   // These failures do not show that the cluster is unavailable, because the only client is connected to the dead node.
   expect(health([...around, ...refusals(8, 20, ['n1']), ...oneIsDown]).silence).toBeUndefined();
 });

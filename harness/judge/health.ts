@@ -166,7 +166,14 @@ function lossesOf(
     from: time,
     to: details.until,
   }));
-  return [...injected, ...crashes, ...delays];
+  // A node that a fault has stopped may stay down for longer than the fault.
+  const starts = annotationsNamed(annotations, 'start');
+  const stops = annotationsNamed(annotations, 'stop').map(({ nodes: dead = [], time }): Loss => ({
+    nodes: dead,
+    from: time,
+    to: starts.find((start) => start.time > time && start.nodes?.[0] === dead[0])?.time ?? time,
+  }));
+  return [...injected, ...crashes, ...stops, ...delays];
 }
 
 /**
