@@ -28,7 +28,7 @@ const BACKTRACE = [
 /** The core dumps of a node's processes. */
 export interface CoreDumps {
   /** Reads the dumps that exist now, and removes them. */
-  take(): Promise<readonly SignaledProcess[]>;
+  take(hasExited: boolean): Promise<readonly SignaledProcess[]>;
   /** A clause that says why a process may have left no dump. */
   readonly whyMissing: string;
 }
@@ -66,13 +66,13 @@ export class WatchedProcesses implements SignaledProcesses {
     this.#signals.push(...numbers.flatMap((one) => fatalSignalOf({ signal: signalName(Number(one)) }) ?? []));
   }
 
-  async take(isThorough: boolean): Promise<readonly SignaledProcess[]> {
+  async take(isThorough: boolean, hasExited = false): Promise<readonly SignaledProcess[]> {
     await this.watch();
     const signals = this.#signals.splice(0);
     if (!isThorough && signals.length === 0 && performance.now() < this.#searchedAt + SEARCH_MS) return [];
     this.#searchedAt = performance.now();
     // A process also dumps core if it is told to quit.
-    const found = (await this.coreDumps.take().catch(() => [])).filter(({ signal }) =>
+    const found = (await this.coreDumps.take(hasExited).catch(() => [])).filter(({ signal }) =>
       fatalSignalOf({ signal }),
     );
     this.#dumped.push(...found.map(({ signal }) => signal));
@@ -116,8 +116,8 @@ export async function allowCoreDumps({ agent, pid, start }: CoreDumpPlace, data:
     const frames = output.split('\n').filter((line) => /^#\d+ /.test(line));
     return frames.slice(frames.findLastIndex((line) => line.startsWith('#0 ')));
   };
-  const take = async (): Promise<readonly SignaledProcess[]> => {
-    const words = await agent.request('cores', pid, encode(data));
+  const take = async (hasExited: boolean): Promise<readonly SignaledProcess[]> => {
+    const words = await agent.request('cores', pid, encode(data), Number(hasExited));
     const dumps = [];
     for (let i = 0; i + 2 < words.length; i += 3) {
       const [path = '', number, program = ''] = words.slice(i);

@@ -23,6 +23,13 @@ export const CRASH_ROWS: readonly CrashRow[] = [
     says: /in serve \(server\.c:\d+\): “Assertion `requests < 400' failed”/,
   },
   {
+    about: 'An assertion fails once, and the core dump is cut off by its limit',
+    troubles: 'assert,early,once,short-dump',
+    nemesis: 'none',
+    verdict: 'violation',
+    says: /“Assertion `requests < 400' failed”/,
+  },
+  {
     about: 'The node follows a null pointer and prints nothing, among kills',
     troubles: 'null,early',
     nemesis: 'kill',

@@ -34,11 +34,11 @@ sub allow {
 }
 
 sub cores {
-    my ($pid, $folder) = ($_[0], Node::decode($_[1]));
+    my ($pid, $folder, $has_exited) = ($_[0], Node::decode($_[1]), $_[2]);
     my $prefix = pattern() =~ s/%.*//r;
     return Node::in_background($pid, sub {
         my @folders = ($folder, grep { lstat && -d _ } entries($folder, ''));
-        return join ' ', map { describe($_) } grep { lstat && -f _ } map { entries($_, $prefix) } @folders;
+        return join ' ', map { describe($_, $has_exited) } grep { lstat && -f _ } map { entries($_, $prefix) } @folders;
     });
 }
 
@@ -49,8 +49,9 @@ sub entries {
 }
 
 # Returns the path, the signal and the program of a 64-bit ELF core dump, and nothing for any other file.
+# A dump that is too short may still be growing, unless the node has exited. It has then been cut off by its limit.
 sub describe {
-    my ($path) = @_;
+    my ($path, $has_exited) = @_;
     open(my $file, '<:raw', $path) or return;
     my $read = sub { my $bytes = ''; sysseek($file, $_[0], 0) and sysread($file, $bytes, $_[1]); $bytes };
     my $header = $read->(0, 64);
@@ -59,7 +60,7 @@ sub describe {
     return unless $magic eq "\x7fELF\x02" && $type == ET_CORE;
     my @segments = map { [unpack 'V @8 Q @32 Q', $_] } grep { length == 56 } unpack '(a56)*', $read->($table, 56 * $count);
     return if @segments < 2 || $segments[0][0] != PT_NOTE || $segments[0][2] > 64 << 20;
-    return if -s $file < $segments[-1][1] + $segments[-1][2] && time - (stat $file)[9] < 2;
+    return if !$has_exited && -s $file < $segments[-1][1] + $segments[-1][2] && time - (stat $file)[9] < 2;
     my ($notes, $signal, $program) = ($read->(@{ $segments[0] }[1, 2]), undef, '');
     for (my $at = 0; $at + 12 <= length $notes;) {
         my ($name_size, $size, $kind) = unpack 'V3', substr $notes, $at, 12;

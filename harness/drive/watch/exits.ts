@@ -328,7 +328,7 @@ export class NodeExits implements Disposable {
     const ending = isAsTold(life, status) ? undefined : await endingOf(node, this.#request);
     const { reports, lines } = watch.output.afterExit(this.#request.time.now());
     const report = ending && decisiveOf(reports);
-    const [signaled] = node.signaled && ending ? await signaledIn(node, true) : [];
+    const [signaled] = node.signaled && ending ? await signaledIn(node, true, true) : [];
     life.isOver = true;
     // If the node has crashed, the other failures may be results of the first one, but a race is a finding of its own.
     for (const other of reports)
@@ -457,9 +457,11 @@ export class NodeExits implements Disposable {
   }
 }
 
-const signaledIn = async ({ signaled }: Node, isThorough: boolean): Promise<SignaledProcess[]> => [
-  ...((await signaled?.take(isThorough).catch(() => [])) ?? []),
-];
+const signaledIn = async (
+  { signaled }: Node,
+  isThorough: boolean,
+  hasExited = false,
+): Promise<SignaledProcess[]> => [...((await signaled?.take(isThorough, hasExited).catch(() => [])) ?? [])];
 
 const denialIn = (excuses: readonly Excuse[]): string | undefined =>
   excuses.find(({ deniesResource }) => deniesResource)?.fault;

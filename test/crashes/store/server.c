@@ -127,6 +127,8 @@ int main(int count, char **arguments)
     int server = socket(AF_INET, SOCK_STREAM, 0), yes = 1;
 
     troubles = arguments[3];
+    if (has("once") && access("journal", F_OK) == 0) troubles = "";
+    if (has("short-dump")) setrlimit(RLIMIT_CORE, &(struct rlimit){ 1 << 16, 1 << 16 });
     signal(SIGPIPE, SIG_IGN);
     signal(SIGTERM, shut_down);
     if ((journal = open("journal", O_RDWR | O_CREAT | O_APPEND, 0600)) < 0 || fsync(open(".", O_RDONLY)) != 0) return 1;
