@@ -26,4 +26,10 @@ export const known: readonly KnownProblem[] = [
       message: ['Layout not ready', 'it has lost the layout of the cluster'],
     },
   },
+  {
+    signature: ['*/recovery', '*/no verdict/recovery', '*/no verdict/errors that no fault explains'],
+    reason: 'A node can close its S3 port and keep running, until it is restarted.',
+    issue: 'docker/products/garage/README.md#behavior-to-be-aware-of',
+    when: { after: ['out-of-files'], message: ['ECONNREFUSED'] },
+  },
 ];

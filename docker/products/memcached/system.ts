@@ -2,6 +2,7 @@ import { clientsOn, deadline, defineSystem, type Node, NotApplied, type SystemCo
 import register from 'labrys/workloads/register';
 import { debianVersions } from '../../shared/install/debian-image.ts';
 import { MemcachedConnection } from './connection.ts';
+import { known } from './known.ts';
 import { Ring } from './ring.ts';
 
 /**
@@ -22,6 +23,7 @@ const versions = debianVersions('memcached', import.meta.dirname, {
 
 export default defineSystem({
   name: 'memcached',
+  known,
   about:
     'memcached from Debian’s packages: independent caches, across which clients spread the keys by consistent hashing',
   limits: { evictions: 'any' },

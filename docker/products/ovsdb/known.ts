@@ -23,4 +23,10 @@ export const known: readonly KnownProblem[] = [
       message: ['skips past expected index', 'but last log index is'],
     },
   },
+  {
+    signature: ['*/recovery', '*/no verdict/recovery'],
+    reason: 'After a failed write, a server leaves the cluster until it is restarted.',
+    issue: 'docker/products/ovsdb/README.md#a-server-rejects-its-log-after-failed-writes',
+    when: { after: ['disk-error', 'disk-full'], message: ['entering failure mode due to I/O error'] },
+  },
 ];

@@ -8,4 +8,10 @@ export const known: readonly KnownProblem[] = [
     issue: 'docs/results/bugs-found.md#new',
     when: { after: ['power-failure', 'torn-writes', 'lost-names'], message: ['case_clause,{ok,[]}'] },
   },
+  {
+    signature: '*/no verdict/longest time without an acknowledged write',
+    reason: 'A full disk raises an alarm that blocks all publishers, and the alarm outlasts the fault.',
+    issue: 'https://www.rabbitmq.com/docs/disk-alarms',
+    when: { after: ['disk-full'] },
+  },
 ];
