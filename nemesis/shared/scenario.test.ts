@@ -322,7 +322,7 @@ test.each(['by the scenario', 'at its end'])(
   async (when) => {
     const testbed = memoryTestbed(3);
     const base = faultContexts(testbed).context(1);
-    const [primary, replica] = testbed.nodes as [Node, Node];
+    const [primary, replica] = testbed.cluster.nodes as [Node, Node];
     const started: string[] = [];
     const context: FaultContext = {
       ...base,
