@@ -1,7 +1,6 @@
 import type { FaultContext, Members } from '../../fault.ts';
 import type { Node } from '../../runtime.ts';
 import type { ClusterMember, MembershipContext, MemberRole } from '../../system.ts';
-import type { Time } from '../../time.ts';
 import { untilReady, type Readiness } from '../start/ready.ts';
 import { messageOf, withTimeout } from '../timeout.ts';
 
