@@ -5,14 +5,16 @@
  */
 export type Gtids = Readonly<Record<string, number>>;
 
+const BEFORE_UUID = /(?=[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})/;
+
 /**
  * Parses the value of `gtid_executed` (`UUID:1-5:7,UUID:1-2`) or `gtid_owned` (`UUID:6#12:8#13`, where each `#` is
- * followed by a thread id).
+ * followed by a thread id). A UUID is recognized by its form, in case it follows a thread id without a comma.
  */
 export function parseGtids(text: string): Gtids {
   const servers = text
-    .replaceAll(/#\d+|\s/g, '')
-    .split(',')
+    .split(BEFORE_UUID)
+    .map((server) => server.replaceAll(/#\d+|[\s,]/g, ''))
     .filter(Boolean);
   return servers
     .map((server): Gtids => {
