@@ -218,6 +218,15 @@ test('a cluster that has refused two nodes is not asked for long, until it accep
   expect(await secondsToFail()).toBe(60);
 });
 
+test('nodes that fail to become ready do not shorten the retries', async () => {
+  const refusing: string[] = [];
+  const { time, nodes, members, join } = cluster({ role: 'voter', refusing, starts: ['hangs', 'hangs'] });
+  await time.run(() => members.remove(nodes[0], nodes[1]));
+  for (const _ of [1, 2]) await expect(join('voter')).rejects.toThrow('did not become ready');
+  refusing.push('n2', 'n3');
+  await expect(join('voter')).rejects.toThrow('within 60 s');
+});
+
 test('the only voter may answer for itself', async () => {
   const members = [
     { node: 'n1', id: 'n1', role: 'voter' },

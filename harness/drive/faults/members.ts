@@ -12,8 +12,8 @@ const retryMs = 200;
  * example, etcd rejects them for five seconds after a member has been unreachable.
  */
 const joinTimeoutMs = 60_000;
-/** Once this many nodes in a row have failed to join, the cluster is stuck, and further requests get only this long. */
-const STUCK = { joins: 2, timeoutMs: 5000 };
+/** Once this many requests have been retried in vain, further ones get only this long, until a node has joined again. */
+const STUCK = { requests: 2, timeoutMs: 5000 };
 const readyTimeoutMs = 5000;
 /** How long the nodes may take to agree on their members at the end of a run. */
 const agreeTimeoutMs = 30_000;
@@ -115,7 +115,7 @@ export function membersOf(
   const othersFor = ({ node, first }: Pick<Joining, 'node' | 'first'>): readonly Node[] =>
     othersOf(node, erasesItself ? nodes : nodes.filter(mayVote), first);
 
-  let failedJoins = 0;
+  let unanswered = 0;
 
   /** Tries `work` on each running node in turn until it succeeds. Rejects if it has not succeeded after a minute. */
   const askAnyOf = async <T>(
@@ -123,7 +123,7 @@ export function membersOf(
     what: string,
     work: (at: Node) => Promise<T>,
   ): Promise<T> => {
-    const isStuck = failedJoins >= STUCK.joins;
+    const isStuck = unanswered >= STUCK.requests;
     const end = time.now() + (isStuck ? STUCK.timeoutMs : joinTimeoutMs) * 1e6;
     for (; ; await time.sleep(retryMs)) {
       let lastError: unknown = new Error('none of them is running');
@@ -137,8 +137,9 @@ export function membersOf(
         }
       }
       if (time.now() < end) continue;
+      unanswered++;
       const when = isStuck
-        ? `after ${failedJoins} failed attempts to join`
+        ? 'although earlier requests had been retried for a minute'
         : `within ${joinTimeoutMs / 1000} s`;
       const names = some.map(({ name }) => name).join(' ');
       throw new Error(`none of ${names} could ${what} ${when}: ${messageOf(lastError)}`, {
@@ -283,8 +284,8 @@ export function membersOf(
     let timer = time.after(restartMs, restartOthers);
     const joined = (erasesItself ? change : changeAndConfirm)(joining);
     joined.then(
-      () => (timer.cancel(), (failedJoins = 0), erasesItself && standings.set(node, as)),
-      () => (timer.cancel(), failedJoins++),
+      () => (timer.cancel(), (unanswered = 0), erasesItself && standings.set(node, as)),
+      () => timer.cancel(),
     );
     return joined;
   };
