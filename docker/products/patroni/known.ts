@@ -1,5 +1,5 @@
 import type { KnownProblem } from 'labrys';
-import { LOST_WRITES } from '../../shared/lost-writes.ts';
+import { lostWritesIn } from '../../shared/lost-writes.ts';
 
 export const known: readonly KnownProblem[] = [
   {
@@ -26,7 +26,16 @@ export const known: readonly KnownProblem[] = [
     when: { during: ['leader change'], options: { replication: ['asynchronous'] } },
   },
   {
-    signature: LOST_WRITES,
+    signature: lostWritesIn(
+      'register',
+      'set',
+      'queue',
+      'counter',
+      'unique-ids',
+      'list-append',
+      'bank',
+      'predicates',
+    ),
     reason:
       'A primary that was paused can take the leader lock back from its successor, whose acknowledged writes are then lost.',
     issue: 'https://github.com/patroni/patroni/pull/2689',

@@ -1,5 +1,5 @@
 import type { KnownProblem } from 'labrys';
-import { LOST_IN_REGISTERS, LOST_WRITES } from '../../shared/lost-writes.ts';
+import { lostWritesIn } from '../../shared/lost-writes.ts';
 
 const FAILOVER = {
   reason:
@@ -11,11 +11,11 @@ const FAILOVER = {
 /** The problems of asynchronous replication, which Redis and Valkey have both with Sentinel and in a cluster. */
 export const failoverProblems: readonly KnownProblem[] = [
   {
-    signature: LOST_WRITES,
+    signature: lostWritesIn('register', 'set', 'queue', 'counter', 'unique-ids', 'list-append', 'bank'),
     ...FAILOVER,
   },
   {
-    signature: LOST_IN_REGISTERS,
+    signature: lostWritesIn('register'),
     reason:
       'Even with WAIT, a read can return a write that no replica has received, and a failover then discards that write.',
     issue: 'https://redis.io/docs/latest/commands/wait/',

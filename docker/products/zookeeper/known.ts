@@ -1,7 +1,10 @@
 import type { KnownProblem } from 'labrys';
-import { LOST_WRITES } from '../../shared/lost-writes.ts';
+import { lostWritesIn } from '../../shared/lost-writes.ts';
 
-const LOSSES = [...LOST_WRITES, '*/stored data/wrong stored data'];
+const LOSSES = [
+  ...lostWritesIn('register', 'set', 'queue', 'counter', 'unique-ids'),
+  '*/stored data/wrong stored data',
+];
 
 export const known: readonly KnownProblem[] = [
   {
