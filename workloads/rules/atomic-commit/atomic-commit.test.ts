@@ -222,3 +222,11 @@ test('the operations of an anomaly violate atomic commitment on their own', () =
     { numRuns: runs(300) },
   );
 });
+
+test('a participant may stay undecided if its time limit has not begun', () => {
+  const history = transactions(`T=? n1~prepared ${'n9:unknown '.repeat(7)}n1~prepared`);
+  expect(judge(history).valid).toBe(false);
+  expect(atomicCommit().check(history, { ...unlimited(), healedAt: Infinity })).toMatchObject({
+    anomalies: [],
+  });
+});

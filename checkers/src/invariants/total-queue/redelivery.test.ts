@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { onFixedSeed, runs } from '../../linearizable/testing/reference-comparison.ts';
+import { onFixedSeed, runs, unlimited } from '../../linearizable/testing/reference-comparison.ts';
 import type { Operation } from '../../history.ts';
 import { hasLegalOrder, historiesOf, verdictOn, type DrawnOperation } from '../../testing/drawn-histories.ts';
 import { historyFromPicture } from '../../testing/history-from-picture.ts';
@@ -69,6 +69,8 @@ test('a message that a consumer holds is missing only after the time for its red
     verdictOn(redelivery(options), history),
   );
   expect(verdicts.map(({ valid }) => valid)).toEqual(['unknown', 'unknown', false]);
+  const neverHealed = { ...unlimited(), healedAt: Infinity };
+  expect(redelivery({ withinMs: 10 }).check(history, neverHealed)).toMatchObject({ valid: 'unknown' });
 });
 
 test('a receive of unknown outcome may hold a message', () => {
