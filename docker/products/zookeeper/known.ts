@@ -31,7 +31,7 @@ export const known: readonly KnownProblem[] = [
   {
     signature: '*/stored data/wrong stored data',
     reason:
-      'A follower whose synchronization with its leader has failed can lack some transactions for good.',
+      'A follower whose synchronization with its leader has failed can permanently lack some transactions.',
     issue: 'https://issues.apache.org/jira/browse/ZOOKEEPER-4394',
     when: { versions: ['3.8.0'], after: ['leader change'], message: ['disagree about their znodes'] },
   },
