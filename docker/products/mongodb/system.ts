@@ -5,7 +5,6 @@ import { clients } from './clients.ts';
 import { SET } from './config.ts';
 import { commandOnce, type Hello, helloOf, expectedErrors } from './connection.ts';
 import { COLLECTION_OF, forms } from './forms.ts';
-import { known } from './known.ts';
 import { membership } from './membership.ts';
 import { amidRandomCommands, startRandomCommands, verifyScratch } from './random-commands/random-commands.ts';
 import {
@@ -36,7 +35,6 @@ export default defineSystem({
   about: 'a MongoDB replica set: a primary and secondaries, with automatic failover',
   readySeconds: 60,
   failStops: OF_MONGODB,
-  known,
   ports: { client: 27017 },
   options: {
     ...options,

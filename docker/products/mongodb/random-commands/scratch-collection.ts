@@ -112,14 +112,18 @@ export class ScratchCollection {
   async compareQueries(db: Db, count: number): Promise<void> {
     const { pick } = this.#random;
     // A hint for an index that omits documents changes the result.
-    const hints = this.#indexes
-      .filter(
-        ({ key, sparse, partialFilterExpression }) =>
-          !sparse && !partialFilterExpression && !textOf(key).includes('$**'),
-      )
-      .map(({ name }) => ({ hint: name }));
+    const complete = this.#indexes.filter(
+      ({ key, sparse, partialFilterExpression }) =>
+        !sparse && !partialFilterExpression && !textOf(key).includes('$**'),
+    );
     for (let i = 0; i < count; i++) {
-      const [stages, hint] = [this.#syntax.query(), pick([{}, pick([{}, ...hints])])];
+      const stages = this.#syntax.query();
+      // Grouping with a hinted hashed index loses values, as findings/mongodb-hashed-distinct.sh shows.
+      const groups = stages.some((stage) => '$group' in stage);
+      const hints = complete
+        .filter(({ key }) => !(groups && Object.values(key).includes('hashed')))
+        .map(({ name }) => ({ hint: name }));
+      const hint = pick([{}, pick([{}, ...hints])]);
       const options = pick([{}, {}, { batchSize: 10 }, { collation: IGNORE_CASE }]);
       const results = await Promise.all([
         read(db, this.name, stages, { ...options, ...hint }),
@@ -250,7 +254,10 @@ export class ScratchCollection {
     if (this.#kind === 'capped' || this.#random.below(4) > 0) return this.#insert(3);
     const meta = (): Document => ({ s: this.#syntax.value('s') });
     const [q, u] = [meta(), { $set: meta() }];
-    const deletes = [{ q: this.#major >= 7 ? { $and: [q, this.#syntax.filter()] } : q, limit: 0 }];
+    // Without the hint, a cached plan can delete too much, as findings/mongodb-time-series-delete.sh shows.
+    const target =
+      this.#major >= 7 ? { q: { $and: [q, this.#syntax.filter()] }, hint: { $natural: 1 } } : { q };
+    const deletes = [{ ...target, limit: 0 }];
     return this.#random.pick<Write>([
       (update) => ({ update, updates: [{ q, u, multi: true }] }),
       (name) => ({ delete: name, deletes }),
