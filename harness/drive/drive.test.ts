@@ -810,6 +810,36 @@ test('on a busy machine, a system has longer to recover, and on an overloaded on
   expect(await violations(17)).toEqual([]);
 });
 
+test('a node that exits during a scenario is restarted for the sake of a node that depends on it', async () => {
+  const scenario: Fault = {
+    name: 'scenario',
+    about: 'restarts n1 after n2 has exited',
+    needs: ['kill'],
+    mayEndPrograms: true,
+    variants: ['once'],
+    async inject({ nodes: [n1, n2], restart }) {
+      await n1!.kill();
+      await exit(n2);
+      const heal = () => restart(n1!);
+      await heal().catch(() => {});
+      return { what: 'n1 n2', nodes: ['n1', 'n2'], evidence: { outcome: 'confirmed', how: 'probed' }, heal };
+    },
+  };
+  let n2: Node | undefined;
+  const systemFrom = (system: System): System => ({
+    ...system,
+    async ready(node, context) {
+      if (node.name === 'n2') n2 = node;
+      if (node.name === 'n1' && (await n2?.state()) === 'dead') throw new Error('n2 is down');
+      return system.ready(node, context);
+    },
+  });
+  const plan = { faults: [scheduled(0, 'scenario', 1000, 500)] };
+  const { annotations, did } = await driven(plan, { faults: [scenario], systemFrom });
+  expect(violationsIn(annotations)).toEqual([]);
+  expect(did.join()).toMatch(/,4\d\d\d running n2,/);
+});
+
 test('a program that exits soon after a fault which may be the reason is restarted, and has not crashed', async () => {
   const wearOut = (mayEndPrograms: boolean): Fault => ({
     name: 'wear-out',

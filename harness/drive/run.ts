@@ -59,6 +59,8 @@ const progressMs = 250;
  */
 const maxOpenTimeoutMs = 3000;
 
+/** Once a node has not been ready for this long, the nodes that have exited are restarted even during an injection. */
+const dependencyWaitMs = 3000;
 const startLimitMs = ({ restartedBy }: Node): number =>
   restartedBy === undefined ? startTimeoutMs : externalStartTimeoutMs;
 
@@ -168,6 +170,10 @@ export class RunDriver {
     this.#triggers = triggers;
     this.#random = seeded(plan.seed);
     this.#began = request.time.now();
+    const startIfExited = (node: Node): void => {
+      if (this.#exits.needsRestart(node) && !this.#nemesis.downNodes.some((one) => one.node === node.name))
+        void this.#nemesis.startExited(node);
+    };
     this.#readiness = {
       ...request,
       repair: repairOf(request, (what, nodes) => this.#note(what, nodes)),
@@ -176,13 +182,17 @@ export class RunDriver {
         this.#stage === 'healing' && this.#overdue.has(node)
           ? Math.max(this.#faultsEndedAt, this.#overdue.get(node) ?? 0)
           : undefined,
-      onAttempt: (node, reason) => {
+      onAttempt: (node, reason, waitedMs = 0) => {
         if (reason === undefined) {
           this.#overdue.delete(node);
           this.#waitingFor.delete(node);
           this.#nemesis.noteReady(node);
           this.#exits.noteReady(node);
-        } else this.#waitingFor.set(node, reason);
+        } else {
+          this.#waitingFor.set(node, reason);
+          // The node may be waiting for one that has exited.
+          if (waitedMs >= dependencyWaitMs && this.#survivesCrashes) cluster.nodes.forEach(startIfExited);
+        }
         this.#reportProgress();
       },
     };
@@ -214,10 +224,7 @@ export class RunDriver {
             }),
           ),
         onErased: (node) => this.#reports.forget(node),
-        needsRunning: (node) => {
-          if (this.#exits.needsRestart(node) && !this.#nemesis.keepsDown(node))
-            void this.#nemesis.startExited(node);
-        },
+        needsRunning: startIfExited,
       },
     );
     this.#members = request.plan.faults.length > 0 ? features.members : undefined;

@@ -218,7 +218,9 @@ export class Nemesis implements FaultKnowledge {
   readonly #effects: Effect[] = [];
   /** The effects of the steps of the scenario that is being injected. */
   readonly #ofSteps: Effect[] = [];
+  /** The nodes that are queued for {@link restartSoon}, and those that {@link startExited} is starting. */
   readonly #restarting = new Set<string>();
+  readonly #starting = new Set<Node>();
   #lastInjection: Promise<unknown> = Promise.resolve();
   #injecting = 0;
   /**
@@ -354,7 +356,7 @@ export class Nemesis implements FaultKnowledge {
     // Queue the restart behind any pending injections. The two must not overlap, because an injection may kill the node.
     this.#lastInjection = this.#lastInjection.then(async () => {
       if (
-        !this.keepsDown(node) &&
+        !this.#activeFaults.nodesAffectedBy(['kill', 'pause']).has(node.name) &&
         (await node.state().catch(() => undefined)) === 'dead' &&
         !signal.aborted
       ) {
@@ -366,16 +368,14 @@ export class Nemesis implements FaultKnowledge {
     });
   }
 
-  /** Returns whether an active fault may be keeping a node dead or paused. */
-  keepsDown({ name }: Node): boolean {
-    return this.#activeFaults.nodesAffectedBy(['kill', 'pause']).has(name);
-  }
-
   /** Starts a node that has exited on its own, even if a fault is being injected. Never rejects. */
-  startExited(node: Node): Promise<void> {
+  async startExited(node: Node): Promise<void> {
     const { time, restartMs } = this.#request;
+    if (this.#starting.has(node)) return;
+    this.#starting.add(node);
     this.#annotate('step', `${node.name} has exited and is being restarted`, { nodes: [node.name] });
-    return withTimeout(time, restartMs(), undefined, () => node.start()).catch(() => {});
+    await withTimeout(time, restartMs(), undefined, () => node.start()).catch(() => {});
+    this.#starting.delete(node);
   }
 
   /** Notes that a node has passed a readiness check, which shows that it is not in the middle of terminating. */

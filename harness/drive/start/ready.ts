@@ -25,8 +25,8 @@ export interface Readiness {
    * once, this function returns the time from which to measure it instead, in nanoseconds.
    */
   readonly waitingSince?: (node: string) => number | undefined;
-  /** Called after each readiness check. If the node was not ready, `reason` says why. */
-  readonly onAttempt?: (node: string, reason: string | undefined) => void;
+  /** Called after each readiness check. If the node was not ready, `reason` says why, and `waitedMs` for how long. */
+  readonly onAttempt?: (node: string, reason: string | undefined, waitedMs?: number) => void;
 }
 
 const retryMs = 50;
@@ -184,7 +184,7 @@ export async function untilReady(
         // else. Do not show it again when waiting for the same node a second time.
         if (share === 1 && since === undefined) for (const progress of lines) log?.({ progress });
       }
-      onAttempt?.(node.name, explain(error));
+      onAttempt?.(node.name, explain(error), waitedMs());
       onWait(explain(error), error);
     }
     await time.sleep(Math.min(maxRetryMs, Math.max(retryMs, waitedMs() / 20)), signal);

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { readHistory } from '../../judge/read-history.ts';
 import { annotationsNamed } from '../../record/annotations.ts';
 import { memoryRecorder } from '../../record/recorder.ts';
-import type { ExitStatus, Node } from '../../runtime.ts';
+import type { ExitStatus, Node, SignaledProcess } from '../../runtime.ts';
 import type { System } from '../../system.ts';
 import { traitsOf } from '../../traits.ts';
 import type { Excuse } from './excuses.ts';
@@ -67,6 +67,22 @@ const BUS =
 const thrown = (error: string): string => `${error}\n    at save (/db.js:1:1)\n\nNode.js v24.0.0\n`;
 const DISK = { fault: 'disk-full', deniesResource: true };
 const KILL = { fault: 'kill', deniesResource: false };
+
+test('the core dump of a deliberate stop does not count against the next process if a kill cuts it short', async () => {
+  const dumps: SignaledProcess[] = [];
+  const signaled = { whyNoDump: '', take: async () => dumps.splice(0) };
+  const { node, exits, process, faults, outcome } = watched({ failStops: [/is_saved/] }, { signaled });
+  const found = await outcome(async () => {
+    faults.excuses = [DISK];
+    process.stderr = ASSERT;
+    await exits.detect(true);
+    faults.excuses = [];
+    dumps.push({ signal: 'SIGABRT', stack: undefined, hasDump: true });
+    await node.kill();
+    await node.start();
+  });
+  expect(found).toEqual(['stop']);
+});
 
 test('every exit is a crash exactly once, whatever Labrys does before and after it, unless Labrys caused it', () =>
   fc.assert(

@@ -328,7 +328,9 @@ export class NodeExits implements Disposable {
     const ending = isAsTold(life, status) ? undefined : await endingOf(node, this.#request);
     const { reports, lines } = watch.output.afterExit(this.#request.time.now());
     const report = ending && decisiveOf(reports);
-    const [signaled] = node.signaled && ending ? await signaledIn(node, true, true) : [];
+    // If a kill has cut the core dump of a reported failure short, that dump must not count against the next process.
+    const mayHaveDump = ending !== undefined || isDying(life.reported, this.#request.time);
+    const [signaled] = node.signaled && mayHaveDump ? await signaledIn(node, true, true) : [];
     life.isOver = true;
     // If the node has crashed, the other failures may be results of the first one, but a race is a finding of its own.
     for (const other of reports)
@@ -472,6 +474,10 @@ function isAsTold({ sent }: Life, status: ExitStatus | undefined): boolean {
   return sent === 'kill' ? isKilled : sent === 'stop' && !fatalSignalOf(status) && !status?.code;
 }
 
+/** Returns whether a process may still be on its way to exiting after a failure. */
+const isDying = (failure: Crash | undefined, time: Time): boolean =>
+  failure !== undefined && time.now() <= failure.time + extendedWhileBusy(DYING_NS, time);
+
 /** Returns whether a fatal signal without a report of its own is the end of a failure that has already been seen. */
 function isPartOf(
   earlier: Crash | undefined,
@@ -480,8 +486,7 @@ function isPartOf(
   time: Time,
 ): boolean {
   const isBare = report === undefined || report.message === 'SIGSEGV';
-  if (earlier === undefined || !isBare || failure.time > earlier.time + extendedWhileBusy(DYING_NS, time))
-    return false;
+  if (earlier === undefined || !isBare || !isDying(earlier, time)) return false;
   const isElsewhere = earlier.place && failure.place && earlier.place !== failure.place;
   if (failure.kind === 'memory') return earlier.title.includes('SEGV') && !isElsewhere;
   return failure.kind === 'assertion' && (earlier.message !== undefined || !isElsewhere);
