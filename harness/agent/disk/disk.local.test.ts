@@ -64,6 +64,22 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
     expect(existsSync(file)).toBe(true);
   });
 
+  test('a read sees a completed write, even if its file was opened and read during that write', async () => {
+    const path = join(diskDataIn(folders), 'shared');
+    await using writer = await open(path, 'w');
+    await writer.write(Buffer.alloc(PAGE, 'o'), 0, PAGE, 0);
+    await disk.setFault('write', { delayMs: 400 });
+    const written = writer.write(Buffer.alloc(PAGE, 'n'), 0, PAGE, 0);
+    await sleep(100);
+    await using reader = await open(path, 'r');
+    const first = async () => String((await reader.read(Buffer.alloc(1), 0, 1, 0)).buffer);
+    await first();
+    await written;
+    await disk.setFault('write', {});
+    expect(await first()).toBe('n');
+    rmSync(path);
+  });
+
   test('behaves like any file system, and after a crash has exactly the synced data and names', async () => {
     mkdirSync(join(mountpoint, 'd'));
     await fc.assert(

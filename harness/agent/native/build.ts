@@ -10,7 +10,6 @@ import {
 } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { execa } from 'execa';
 import { fileURLToPath } from 'node:url';
 import { EnvironmentError } from '../../errors.ts';
 import { commandPath } from '../../support/command-path.ts';
@@ -104,6 +103,8 @@ export async function compile(
     });
   // Write to a temporary file first, because another process may be compiling the same program.
   const temporary = `${program}.${uniqueSuffix()}`;
+  // The package is slow to load, and the program is usually in the cache.
+  const { execa } = await import('execa');
   try {
     await execa(compiler, compilerArguments({ flags, libraries }, units, temporary));
     renameSync(temporary, program);

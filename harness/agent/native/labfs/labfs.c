@@ -306,6 +306,11 @@ static int open_handle(fuse_ino_t id, struct fuse_file_info *info) {
         if (!handle) abort();
         *handle = (struct handle){file, file_losses(file)};
         info->fh = (uintptr_t)handle;
+        /*
+         * If the kernel dropped a page that another handle is writing, it could read the old content before the write
+         * arrives here, and would keep that content afterward.
+         */
+        info->keep_cache = file_keeps_cache(file);
     }
     unlock();
     if (fd >= 0) close(fd);

@@ -61,6 +61,11 @@ int file_sync(struct file *file);
 void file_mark_clean(struct file *file);
 /* Returns how many times file_mark_clean has caused the file to lose unsynced pages. */
 long file_losses(const struct file *file);
+/*
+ * Decides whether the kernel keeps the pages of a file that has just been opened. It does if another handle is open, unless
+ * there has been a crash since the previous call.
+ */
+bool file_keeps_cache(struct file *file);
 
 /* Syncs all files. */
 int store_sync(void);

@@ -61,6 +61,8 @@ struct file {
     struct hole hole[MAX_HOLES];
     int holes;
     bool of_node;
+    /* True if there has been a crash since the file was last opened. */
+    bool has_crashed;
     /* The modification time that readers see. That of the backing file changes at a sync, and not at a write. */
     struct timespec modified;
     /* The number of failed syncs that left some of the file's pages unwritten. */
@@ -165,6 +167,12 @@ void file_close(struct file *file) {
      */
     if (--file->users == 0 && file->losses > 0) discard_pages(file, UNWRITTEN, 0);
     free_if_unused(file);
+}
+
+bool file_keeps_cache(struct file *file) {
+    bool keeps = file->users > 1 && !file->has_crashed;
+    file->has_crashed = false;
+    return keeps;
 }
 
 void file_unlinked(const struct stat *about) {
@@ -396,6 +404,7 @@ void store_crash(double keep, bool truncations, long *lost, long *kept) {
         for (struct file *file = files[i], *next; file; file = next) {
             next = file->next;
             crash(file, keep, truncations, lost, kept);
+            file->has_crashed = true;
             free_if_unused(file);
         }
 }
