@@ -105,6 +105,19 @@ test('link faults without effect are not confirmed, and the reason has the measu
   }
 });
 
+test('a disk fault does not replace another one, whose heal would then end both', async () => {
+  await fc.assert(
+    fc.asyncProperty(fc.integer(), fc.integer(), async (first, second) => {
+      const { context } = faultContexts(memoryTestbed(3));
+      const active = await slowDisk.inject(context(first), 'all');
+      expect((await slowDisk.inject(context(second), 'all')).evidence.outcome).toBe('skipped');
+      await active.heal();
+      expect((await slowDisk.inject(context(second), 'all')).evidence.outcome).toBe('confirmed');
+    }),
+    { numRuns: 20 },
+  );
+});
+
 test('a single node has no links to degrade', async () => {
   const { evidence } = await slow.inject(faultContexts(memoryTestbed(1)).context(1), 'one');
   expect(evidence).toEqual({ outcome: 'skipped', reason: 'a single node has no links to others' });

@@ -29,6 +29,8 @@ const TRIES = 170;
 /** How long to wait for a node to use its disk. */
 const USE_MS = 2000;
 const RETRY_MS = 20;
+/** The operations of each node that have a fault. A second fault would replace the first, and either heal would end both. */
+const faulty = new WeakMap<Node, Set<DiskOperation>>();
 
 /**
  * Creates a fault that makes disks fail or slow down. Disk errors may cause a program to exit. If the fault needs the
@@ -62,12 +64,17 @@ export function diskFault(
       if ('none' in targets) return nothing(targets.none);
       const { nodes } = targets;
       const failing = await Promise.all(nodes.map((node) => failureOf(node, operation, trouble, 3)));
-      if (failing.some((failure) => failure !== undefined))
+      if (
+        failing.some((failure) => failure !== undefined) ||
+        nodes.some((node) => faulty.get(node)?.has(operation))
+      )
         return nothing('their disks already have this fault');
+      for (const node of nodes) faulty.set(node, new Set(faulty.get(node)).add(operation));
       const refused = await forEachNode(nodes, (node) => diskOf(node).setFault(operation, trouble));
       const restore = async (): Promise<void> => {
         const stuck = await forEachNode(nodes, (node) => diskOf(node).setFault(operation, {}));
         if (stuck.length > 0) throw new Error(`could not heal: ${stuck.join('; ')}`);
+        for (const node of nodes) faulty.get(node)?.delete(operation);
       };
       const names = nodes.map((node) => node.name);
       const active =
