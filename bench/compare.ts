@@ -28,7 +28,10 @@ import { containerHistory, type ContainerLoad } from '../checkers/src/testing/co
 import { objectHistory, type SimulatedObject } from '../checkers/src/testing/object-history.ts';
 import { registerHistory } from '../checkers/src/testing/register-history.ts';
 import { seededRandom } from '../checkers/src/testing/seeded-random.ts';
-import { simulatedTransactions } from '../checkers/src/testing/transaction-history.ts';
+import {
+  simulatedTransactions,
+  type SimulatedTransaction,
+} from '../checkers/src/testing/transaction-history.ts';
 import { jepsenEvents } from './history-files.ts';
 
 const { values, positionals } = parseArgs({
@@ -284,20 +287,37 @@ function demo(): Row {
   return { name: 'the failing run of the demo', options: [], write, isViolation: true, others: {} };
 }
 
+/** Returns serial transactions of four steps each, which choose uniformly among 1,000 keys. */
+function uniformTransactions(count: number): readonly Pick<SimulatedTransaction, 'p' | 'ops'>[] {
+  const random = seededRandom(1);
+  const state = new Map<number, number>();
+  let written = 0;
+  const step = (): SimulatedTransaction['ops'][number] => {
+    const [key, isWrite] = [Math.floor(random() * 1000), random() < 0.5];
+    if (isWrite) state.set(key, ++written);
+    return [isWrite ? 'w' : 'r', key, state.get(key)];
+  };
+  return Array.from({ length: count }, () => ({
+    p: Math.floor(random() * 10),
+    ops: Array.from({ length: 4 }, step),
+  }));
+}
+
 /**
- * Returns the benchmark case for serializable transactions, which are checked against a weaker model. The history is in the format of the checkers AWDIT
- * and Plume, which `labrys check` can also read.
+ * Returns the benchmark case for serializable transactions, which are checked against a weaker model. The history is in
+ * the format of the checkers AWDIT and Plume, which `labrys check` can also read. With `hot` keys, a transaction has
+ * one to four steps, most of which use the same few keys, and a key is replaced after 32 writes.
  */
-function transactions(count: number, model: 'read-committed' | 'causal', { retires = true } = {}): Row {
+function transactions(count: number, model: 'read-committed' | 'causal', keys: 'uniform' | 'hot'): Row {
   const load = { kind: 'register', transactions: count, clients: 10, keys: 1000, seed: 1 } as const;
   const write = (): string =>
-    simulatedTransactions({ ...load, ...(!retires && { writesPerKey: Infinity }) })
+    (keys === 'hot' ? simulatedTransactions(load) : uniformTransactions(count))
       .flatMap(({ p, ops }, id) =>
         ops.map(([f, key, value]) => `${f}(${key},${Number(value ?? 0)},${p},${id})\n`),
       )
       .join('');
   return {
-    name: `${count.toLocaleString('en')} transactions, 10 sessions, ${retires ? 'changing' : 'fixed'} keys, ${model}`,
+    name: `${count.toLocaleString('en')} transactions, 10 sessions, ${keys} keys, ${model}`,
     options: ['--model', model],
     write,
     others: { awdit: { arguments: ['check', '-i', model], valid: /^Consistent/m, write } },
@@ -337,11 +357,11 @@ const rows: readonly (() => Row)[] = [
   () => readModifyWrite(100_000),
   () => set(1000),
   () => set(100_000),
-  () => transactions(100_000, 'read-committed'),
-  () => transactions(100_000, 'causal'),
-  () => transactions(100_000, 'read-committed', { retires: false }),
-  () => transactions(100_000, 'causal', { retires: false }),
-  () => transactions(1_000_000, 'causal'),
+  () => transactions(100_000, 'read-committed', 'uniform'),
+  () => transactions(100_000, 'causal', 'uniform'),
+  () => transactions(100_000, 'read-committed', 'hot'),
+  () => transactions(100_000, 'causal', 'hot'),
+  () => transactions(1_000_000, 'causal', 'uniform'),
   () => jepsen('list-append', 100_000),
   () => jepsen('rw-register', 100_000),
 ];

@@ -1,16 +1,16 @@
 /**
  * Compares swarms on real nodes with those of another checkout, one after the other on an idle Linux machine.
  *
- *     npm run bench -- real-swarms [NAME…] [--against FOLDER] [--seeds 1,2] [--limit DURATION]
+ *     npm run bench -- real-swarms [NAME…] [--labrys FOLDER] [--against FOLDER] [--seeds 1,2] [--limit DURATION]
  *
- * Each NAME is `throughput`, `start`, `application`, `overhead`, or the beginning of the ID of a published bug, such as
+ * Each NAME is `throughput`, `preparation`, `start`, `application`, `overhead`, or the beginning of the ID of a published bug, such as
  * `etcd`. A measurement whose name ends in `-floor` does the same work without Labrys. A search for a bug is interrupted
  * after `--limit`. The versions are installed beforehand, and `application` needs Docker.
  */
 import assert from 'node:assert/strict';
-import { existsSync, globSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
+import { existsSync, globSync, mkdtempDisposableSync, readFileSync, readlinkSync } from 'node:fs';
 import { cpus, tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { execa } from 'execa';
@@ -28,6 +28,7 @@ import { outcomeOf, publishedBugs, testOf, writeConfigFor } from '../test/refere
 
 const { values, positionals } = parseArgs({
   options: {
+    labrys: { type: 'string', default: join(import.meta.dirname, '..') },
     against: { type: 'string' },
     seeds: { type: 'string', default: '1' },
     limit: { type: 'string', default: '10m' },
@@ -90,6 +91,24 @@ async function labrys(checkout: string, test: string, limitMs = 0) {
   const result = stdout === '' && timedOut ? tests.at(-1)! : (JSON.parse(stdout) as Result);
   return { result, tests, seconds: durationMs / 1000, lines, timedOut };
 }
+
+/** Returns the CPU time that a process has used, in seconds, without that of its children. */
+function secondsOfProcess(pid: string): number {
+  const [user, system] = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ').slice(11, 13);
+  return (Number(user) + Number(system)) / TICKS;
+}
+
+/** Returns the ID of a process that has a file open. */
+const holderOf = (file: string): string | undefined =>
+  globSync('/proc/[0-9]*/fd/*')
+    .find((link) => {
+      try {
+        return readlinkSync(link) === file;
+      } catch {
+        return false;
+      }
+    })
+    ?.split('/')[2];
 
 type Measurement = (checkout: string, seed: string) => Promise<string>;
 
@@ -156,6 +175,35 @@ const MEASUREMENTS: Record<string, Measurement> = {
     const perMinute = (count: number): string => `${count} (${((60 * count) / seconds).toFixed(1)} a minute)`;
     const used = machineSeconds() - before;
     return `${seconds.toFixed(0)} s and ${used.toFixed(0)} s of CPU time; judged tests: ${perMinute(judged)}; confirmed faults: ${perMinute(faults)}`;
+  },
+  // A test costs what its process has used since it wrote the previous report, or since it started.
+  async preparation(checkout, seed) {
+    // A short swarm fills the caches of compiled code.
+    await labrys(checkout, `raft --runtime local --nemesis swarm --time 70s --seed ${seed}`);
+    using results = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
+    const test = `test raft --runtime local --nemesis swarm --seed ${seed} --quiet --results ${results.path}`;
+    const swarm = execa(process.execPath, ['harness/cli/bin.js', ...test.split(' ')], { cwd: checkout });
+    const tests = new Map<string, { pid: string; seconds?: number; hasEnded?: boolean }>();
+    const used = new Map<string, number>();
+    let beforeNamespaces = 0;
+    while (!(await Promise.race([swarm, sleep(20)])))
+      for (const history of globSync(join(results.path, '2*/history.jsonl'))) {
+        const pid = tests.get(history)?.pid ?? holderOf(history);
+        if (pid === undefined) continue;
+        beforeNamespaces ||= secondsOfProcess(String(swarm.pid));
+        const one = tests.get(history) ?? { pid };
+        tests.set(history, one);
+        if (one.seconds === undefined && readFileSync(history, 'utf8').includes('"invoke"'))
+          one.seconds = secondsOfProcess(pid) - (used.get(pid) ?? 0);
+        if (!one.hasEnded && existsSync(join(dirname(history), 'index.html'))) {
+          one.hasEnded = true;
+          if (existsSync(`/proc/${pid}`)) used.set(pid, secondsOfProcess(pid));
+        }
+      }
+    const costs = [...tests.values()].flatMap(({ seconds }) => seconds ?? []);
+    costs[0]! += beforeNamespaces;
+    const mean = costs.reduce((sum, seconds) => sum + seconds) / costs.length;
+    return `${mean.toFixed(2)} s of CPU time before the first operation of a test (${costs.map((seconds) => seconds.toFixed(2)).join(', ')})`;
   },
   // At this rate, the tests run one after the other. A subscription would be a fourth copy of the data.
   async start(checkout, seed) {
@@ -277,7 +325,7 @@ for (const [test, bugs] of Map.groupBy(found, (bug) => testOf(bug, bug.affected)
     return `${outcome} after ${seconds.toFixed(0)} s${outcome === 'found' ? '' : `: ${result.sentence}`}`;
   };
 
-const checkouts = [join(import.meta.dirname, '..'), ...(values.against ? [resolve(values.against)] : [])];
+const checkouts = [resolve(values.labrys), ...(values.against ? [resolve(values.against)] : [])];
 for (const [name, measure] of Object.entries(MEASUREMENTS))
   if (positionals.length === 0 || positionals.some((wanted) => name.startsWith(wanted)))
     for (const seed of values.seeds.split(','))

@@ -4,7 +4,6 @@
  * clone of the Labrys repository. This file is plain JavaScript so that even an old version of Node can run it and
  * report that a newer version is required.
  */
-import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import Module from 'node:module';
 import { join } from 'node:path';
@@ -29,7 +28,9 @@ if (otherRuntime)
 else if (existsSync(join(root, 'harness/cli/main.ts'))) await startClone();
 // Node 22.18 is the first version that can run TypeScript files, such as the user's system.
 else if (major > 22 || (major === 22 && minor >= 18)) {
-  Module.enableCompileCache();
+  const { directory } = Module.enableCompileCache();
+  // The variable enables the cache in child processes too.
+  if (directory !== undefined) process.env.NODE_COMPILE_CACHE ??= directory;
   await import('../../dist/harness/cli/main.js');
 } else fail(`Node 22.18 or newer is required, but this is ${process.version}`, 'Install it from nodejs.org.');
 
@@ -57,10 +58,11 @@ async function startClone() {
   await import('./main.ts');
 }
 
-function restart(node, argv) {
+async function restart(node, argv) {
   if (process.platform !== 'win32') process.execve?.(node, [node, ...argv], process.env);
   // This version of Node cannot replace its own process, so spawn a child instead and forward signals to it.
   const env = { ...process.env, LABRYS_DIES_WITH: String(process.pid) };
+  const { spawn } = await import('node:child_process');
   const child = spawn(node, argv, { stdio: 'inherit', env });
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => child.kill(signal));
   child.on('exit', (code, signal) => process.exit(code ?? (signal === 'SIGINT' ? 130 : 70)));

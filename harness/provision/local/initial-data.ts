@@ -1,11 +1,11 @@
 import { mkdir } from 'node:fs/promises';
-import { execa } from 'execa';
 import type { DataCopier } from '../initial-data.ts';
 import { nodeEnvironment } from '../../support/node-variables.ts';
 
 /** Returns a copier that keeps initial data as plain files, and copies them into the directory `data`. */
 export const copierTo = (data: string): DataCopier => ({
   async create(cwd, { command: [program = '', ...words], env }, cancelSignal) {
+    const { execa } = await import('execa');
     await execa(program, words, {
       cwd,
       env: nodeEnvironment(env),
@@ -16,6 +16,7 @@ export const copierTo = (data: string): DataCopier => ({
   },
   async copy(folder) {
     await mkdir(data, { recursive: true });
+    const { execa } = await import('execa');
     await execa('cp', ['-R', '--preserve=mode', '--sparse=never', `${folder}/.`, data]);
   },
 });
