@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { FaultContext } from '../../harness/fault.ts';
+import type { FaultContext, Members } from '../../harness/fault.ts';
 import type { Capability, Node, NodeState } from '../../harness/runtime.ts';
 import { faultConformance } from '../testing/conformance.ts';
 import { faultContexts } from '../testing/fault-context.ts';
@@ -410,3 +410,35 @@ test('changing-members is skipped if no removal has any effect', async () => {
     reason: 'changing-members: no member could be removed',
   });
 });
+
+test.each([true, false])(
+  'a real node that rejoins loses its clients only if it is replaced (%s)',
+  async (isReplaced) => {
+    const context = faultContexts(memoryTestbed(3)).context(1);
+    const events: string[] = [];
+    const members: Members = {
+      ...(context.features.members as Members),
+      async join({ name }, _, note) {
+        if (isReplaced) note?.(`kill ${name}`, [name], { replacesMember: true });
+        events.push('joined');
+      },
+    };
+    const redirect = () => (events.push('redirected'), () => void events.push('restored'));
+    await scenario({
+      name: 'removal',
+      about: 'removes a member',
+      needs: [],
+      durationMs: 1000,
+      run: async ({ nodes: [node, at], removeMember }) => void (await removeMember(node!, at!)),
+    }).inject(
+      {
+        ...context,
+        features: { members },
+        clients: { ...context.clients, redirect },
+        scenario: { ...context.scenario, realNodes: {} },
+      },
+      'default',
+    );
+    expect(events).toEqual(isReplaced ? ['redirected', 'joined', 'restored'] : ['joined']);
+  },
+);

@@ -14,10 +14,10 @@ export class RemovedMembers {
   /** For each node, a promise that resolves when all requests concerning that node have finished. */
   readonly #requests = new Map<Node, Promise<unknown>>();
   /**
-   * The real nodes that have begun to rejoin and are not voters yet, each with the function that gives it its clients
-   * back. Such a node has lost its data, and an operator would not send clients to it.
+   * The real nodes that have begun to rejoin and are not voters yet. Once such a node is about to lose its data, an
+   * operator would not send clients to it, and its entry is the function that gives it its clients back.
    */
-  readonly #rejoining = new Map<Node, () => void>();
+  readonly #rejoining = new Map<Node, (() => void) | undefined>();
 
   constructor(state: ScenarioState) {
     this.#state = state;
@@ -98,8 +98,14 @@ export class RemovedMembers {
     // Some systems, such as etcd, refuse a second learner, and the request would be retried for a minute.
     if (as === 'learner' && this.#rejoining.keys().some((other) => other !== node))
       throw new Error('another node is still joining');
-    if (!this.#rejoining.has(node)) this.#rejoining.set(node, clients.redirect([node]));
-    await this.#members().join(node, as, note, undefined, onAccepted);
+    if (!this.#rejoining.has(node)) this.#rejoining.set(node, undefined);
+    // If the removal was refused, the node is still a voter, and the check of progress needs its clients.
+    const onStep: typeof note = (what, nodes, step) => {
+      if (step?.replacesMember && !this.#rejoining.get(node))
+        this.#rejoining.set(node, clients.redirect([node]));
+      note(what, nodes, step);
+    };
+    await this.#members().join(node, as, onStep, undefined, onAccepted);
     if (as === 'learner') return;
     this.#rejoining.get(node)?.();
     this.#rejoining.delete(node);
