@@ -75,7 +75,8 @@ export default defineSystem({
 
 /**
  * The script that starts a server. On the first start, the first node creates the cluster and the others join it. The
- * database file is written under a temporary name and renamed once it is complete. The arguments are the data
+ * database file is written under a temporary name and renamed once it is complete. The directory is then synced, because the
+ * first node would create a second cluster if a power failure removed its file. The arguments are the data
  * directory, the client address, the Raft address and the address of the member to join.
  */
 const START = `
@@ -87,6 +88,7 @@ if [ ! -e db ]; then
   else ovsdb-tool join-cluster new ${DATABASE} "tcp:$3" "tcp:$4"
   fi
   mv new db
+  sync .
 fi
 exec ovsdb-server "--remote=ptcp:\${2##*:}:\${2%:*}" --unixctl=none --no-chdir db`;
 
