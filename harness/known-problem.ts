@@ -46,6 +46,8 @@ export interface Circumstances {
   readonly during?: readonly string[];
   /** Text that the description of the problem must contain, or the last output of the node that failed. */
   readonly message?: readonly string[];
+  /** Text that a node must have printed in one line, after the load began and before the problem was seen. */
+  readonly printed?: readonly string[];
 }
 
 /** A known problem with a single signature. */

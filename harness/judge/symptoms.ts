@@ -2,7 +2,12 @@
 import type { Anomaly, History, Verdict } from 'knossos-js';
 import { AFTERMATH_NS } from 'knossos-js/authoring';
 import { covers, CRASH, NO_VERDICT } from '../known-problem.ts';
-import { annotationsNamed, phaseAnnotation, type Annotation } from '../record/annotations.ts';
+import {
+  annotationsNamed,
+  phaseAnnotation,
+  type Annotation,
+  type AnnotationNamed,
+} from '../record/annotations.ts';
 import { leaves } from '../record/leaves.ts';
 import { rowIn } from '../record/long/long-history.ts';
 import type { Plan, PlannedProblem } from '../record/plan.ts';
@@ -154,7 +159,7 @@ const orAnyTime = (periods: readonly Period[]): readonly Period[] =>
   periods.length > 0 ? periods : [{ from: -Infinity, to: Infinity }];
 
 function isMatch(
-  { symptom, when: { versions, after, during, message } = {} }: PlannedProblem,
+  { symptom, when: { versions, after, during, message, printed } = {} }: PlannedProblem,
   { name, text, periods }: Occurrence,
   version: string | undefined,
   timeline: FaultTimeline,
@@ -169,6 +174,7 @@ function isMatch(
     covers({ signature: symptom }, name) &&
     (versions?.some((one) => `${version}.`.startsWith(`${one}.`)) ?? true) &&
     (message?.some((part) => text.includes(part)) ?? true) &&
+    (printed?.some((part) => timeline.ofPrinting(part).some(isAfter)) ?? true) &&
     (after?.some((fault) => timeline.of(fault).some(isAfter)) ?? true) &&
     (during?.some((fault) => timeline.of(fault).some(isDuring)) ?? true)
   );
@@ -178,9 +184,11 @@ function isMatch(
 class FaultTimeline {
   readonly finalPhaseAt: number;
   readonly #periods: ReadonlyMap<string, readonly Period[]>;
+  readonly #printed: readonly AnnotationNamed<'printed'>[];
 
   constructor(annotations: readonly Annotation[]) {
     this.finalPhaseAt = phaseAnnotation(annotations, 'final')?.time ?? Infinity;
+    this.#printed = annotationsNamed(annotations, 'printed');
     const faults = disturbingFaults(recordedFaults(annotations)).map(({ name, from, to = Infinity }) => ({
       name,
       from: from * 1e9,
@@ -203,5 +211,12 @@ class FaultTimeline {
 
   of(fault: string): readonly Period[] {
     return this.#periods.get(fault) ?? [];
+  }
+
+  /** Returns the moment at which a node first printed a text, if any did. */
+  ofPrinting(text: string): readonly Period[] {
+    return this.#printed.flatMap(({ what, details: { since } }) =>
+      what === text ? { from: since, to: since } : [],
+    );
   }
 }

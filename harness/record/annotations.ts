@@ -3,7 +3,7 @@
  * marks. This union determines the arguments of `Recorder.annotate`, the type that readers receive, and the JSON Schema
  * `mark.json`.
  *
- * The field `what` is a human-readable description, except in the annotations `phase`, `checked`, `property` and
+ * The field `what` is a human-readable description, except in the annotations `phase`, `checked`, `property`, `printed` and
  * `left out`, where it is a name. Every fact that code needs is in `nodes` or `details`, so add a field there instead
  * of searching the text.
  */
@@ -347,6 +347,13 @@ const anyAnnotation = v.variant('name', [
   annotation('client late', {}),
   // Records that the client has no method for the operation named in `what`.
   annotation('left out', {}),
+  // Records that a node printed the text in `what`, which is a condition of a known problem.
+  annotation('printed', {
+    details: record({
+      /** The time at which the text was first printed, in nanoseconds. */
+      since: number,
+    }),
+  }),
   // Records that operations failed with a particular error, and how often. Only errors that the user can probably fix
   // are recorded this way.
   annotation('errors', {}),

@@ -55,6 +55,7 @@ export const Circumstances = strictRecordOf<known.Circumstances>({
   after: v.optional(oneOrMore),
   during: v.optional(oneOrMore),
   message: v.optional(oneOrMore),
+  printed: v.optional(oneOrMore),
 });
 
 const ofProblem = {

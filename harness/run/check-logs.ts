@@ -21,7 +21,11 @@ type Found = Pick<Verdict, 'valid' | 'reason' | 'facts'>;
 
 /** Returns true if {@link checkLogs} needs the nodes' output. */
 export const needsLogs = (prepared: PreparedTest): boolean =>
-  judgesLogs(prepared) || prepared.system.rarePaths !== undefined;
+  judgesLogs(prepared) || prepared.system.rarePaths !== undefined || knownTexts(prepared).size > 0;
+
+/** Returns the texts whose appearance in a log is a condition of a known problem. */
+const knownTexts = ({ plan: { known = [] } }: PreparedTest): ReadonlySet<string> =>
+  new Set(known.flatMap(({ when }) => when?.printed ?? []));
 
 /**
  * Returns true if the nodes' output can change the verdict, in which case {@link checkLogs} needs the complete output.
@@ -52,11 +56,19 @@ export async function checkLogs(prepared: PreparedTest, folder: string, recorder
   };
 
   const { printedReports, rarePaths } = system;
-  if (rarePaths !== undefined) {
-    // If a log cannot be read, count no rare paths and leave the verdict unchanged. The checks below read the logs
-    // again, and report the error.
+  // If a log cannot be read, find nothing in it and leave the verdict unchanged. The checks below read the logs again,
+  // and report the error.
+  if (rarePaths !== undefined || knownTexts(prepared).size > 0)
     logs = await readLogLines(folder, plan.nodes).catch(() => undefined);
+  if (rarePaths !== undefined)
     recordRarePaths(rarePathsOf(prepared), logs ?? { lines: [], isComplete: false }, recorder);
+  for (const known of knownTexts(prepared)) {
+    const first = logs?.lines.find(({ at, text }) => at > 0 && text.includes(known));
+    if (first)
+      recorder.annotate('printed', known, {
+        nodes: [first.node],
+        details: { since: Math.round(first.at * 1e9) },
+      });
   }
 
   if (printedReports !== undefined)

@@ -62,6 +62,18 @@ test('a planted bug is not hidden, even if it has the same signature as the know
   expect(stdout).not.toContain('This violation is known.');
 });
 
+test.each([
+  ['starting with no data', true],
+  ['something else', false],
+])('a problem that depends on the output %j is known: %s', async (text, isKnown) => {
+  using folder = scratch();
+  const store = storeWith(folder.path, [{ ...FORGETS, when: { printed: [text] } }]);
+  const { code, stdout } = await store.test('forget', KILLS);
+  expect([code, stdout.includes('This violation is known.')]).toEqual([1, isKnown]);
+  const again = await labrys('check', globSync(join(folder.path, 'results/2*'))[0]!);
+  expect(again.stdout.includes('This violation is known.')).toBe(isKnown);
+});
+
 test('a swarm goes on after a known violation and succeeds, but fails for a planted bug', async () => {
   using folder = scratch();
   const restarts = ['kill', 'restart', 'power-failure'];

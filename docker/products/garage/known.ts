@@ -30,6 +30,6 @@ export const known: readonly KnownProblem[] = [
     signature: ['*/recovery', '*/no verdict/recovery', '*/no verdict/errors that no fault explains'],
     reason: 'A node can close its S3 port and keep running, until it is restarted.',
     issue: 'docker/products/garage/README.md#behavior-to-be-aware-of',
-    when: { after: ['out-of-files'], message: ['ECONNREFUSED'] },
+    when: { after: ['out-of-files'], message: ['ECONNREFUSED'], printed: ['API server exited with error'] },
   },
 ];

@@ -12,6 +12,6 @@ export const known: readonly KnownProblem[] = [
     signature: '*/no verdict/longest time without an acknowledged write',
     reason: 'A full disk raises an alarm that blocks all publishers, and the alarm outlasts the fault.',
     issue: 'https://www.rabbitmq.com/docs/disk-alarms',
-    when: { after: ['disk-full'] },
+    when: { after: ['disk-full'], printed: ['Publishers will be blocked'] },
   },
 ];

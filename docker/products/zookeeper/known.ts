@@ -33,7 +33,18 @@ export const known: readonly KnownProblem[] = [
     reason:
       'A follower whose synchronization with its leader has failed can permanently lack some transactions.',
     issue: 'https://issues.apache.org/jira/browse/ZOOKEEPER-4394',
-    when: { versions: ['3.8.0'], after: ['leader change'], message: ['disagree about their znodes'] },
+    when: {
+      versions: ['3.8.0'],
+      message: ['disagree about their znodes'],
+      printed: ['because "pif" is null'],
+    },
+  },
+  {
+    signature: LOSSES,
+    reason:
+      'A follower stores a new epoch before the transactions that belong to it, so it can be elected without them.',
+    issue: 'https://issues.apache.org/jira/browse/ZOOKEEPER-4643',
+    when: { versions: ['3.8.0'], after: ['leader change'], printed: ['Truncating log to get in sync'] },
   },
   {
     signature: ['*/crash', '*/recovery', '*/no verdict/recovery', '*/no verdict/could not run'],

@@ -100,7 +100,10 @@ class StoreNode {
     this.#began = starts.items[0] as number;
     this.#mistakes = new Mistakes(settings, () => this.#now, restarts);
     const log = disk.list<Entry>('log');
-    if (restarts > 0 && this.#mistakes.occurs('forget')) log.truncate(0);
+    if (restarts > 0 && this.#mistakes.occurs('forget')) {
+      log.truncate(0);
+      host.log('starting with no data');
+    }
     this.#copy = new Copy(log.items);
   }
 
