@@ -19,8 +19,9 @@ const MISSED_WRITES = 150;
  * - `fault`: a fault strikes in the middle of a change.
  * - `learner`: a node rejoins as a learner, and is then promoted.
  * - `again`: the node that has just rejoined is replaced once more, while the others may still be sending to its predecessor.
+ * - `restart`: a node that has just rejoined is killed, and restarts from what it has stored about its new cluster.
  */
-const SHARES = { fault: 0.5, learner: 0.8, again: 0.5 } as const;
+const SHARES = { fault: 0.5, learner: 0.8, again: 0.5, restart: 0.25 } as const;
 
 /** The kinds of round. Each begins and ends with all nodes as voters. */
 const ROUNDS = {
@@ -237,7 +238,17 @@ class Changes {
       await this.#add(node, 'voter');
       this.#removed.splice(this.#removed.indexOf(node), 1);
       this.newest = node;
+      if (!this.isOver && this.#happens(SHARES.restart)) await this.#restartNewMember(node);
     }
+  }
+
+  async #restartNewMember(node: Node): Promise<void> {
+    const cluster = this.#cluster;
+    if (cluster.keepsMajority && this.voters.length < 3) return;
+    // A command may make the node take its first snapshot, which must contain the members too.
+    if (this.#happens(0.5)) await this.runCommands([node]);
+    await cluster.kill(node);
+    await cluster.restart(node);
   }
 
   /** Runs a command that needs the leader, such as a transfer of the leadership, and interrupts it with a fault. */
