@@ -42,6 +42,13 @@ export const known: readonly KnownProblem[] = [
     when: { versions: ['3.0.2'], after: ['pause', 'zombie-leader'], during: ['leader change'] },
   },
   {
+    signature: 'unique-ids/unique ids/duplicate id',
+    reason:
+      'After a crash, a sequence of PostgreSQL can repeat a value that a committed transaction has received.',
+    issue: 'findings/postgresql-repeated-sequence-value.sh',
+    when: { printed: ['database system was interrupted; last known up'] },
+  },
+  {
     signature: ['*/recovery', '*/no verdict/recovery'],
     reason: 'A standby that was killed around a change of timeline can reject its own log at every start.',
     issue: 'docker/products/patroni/README.md#known-problems',

@@ -152,8 +152,9 @@ function configOf(self: Member, settings: Settings): object {
 }
 
 /**
- * The script that runs etcd and Patroni, which in turn starts PostgreSQL. If etcd or Patroni exits, the script stops
- * the other. Before starting Patroni, the script waits until etcd's members have agreed on a cluster version, because
+ * The script that runs etcd and Patroni, which in turn starts PostgreSQL. If etcd or Patroni exits, the script exits
+ * at once, which ends the node. Patroni would take so long to shut down that the fault could no longer excuse it.
+ * Before starting Patroni, the script waits until etcd's members have agreed on a cluster version, because
  * with `use_proxies` Patroni fails if it starts too early. `$2` is the address of etcd.
  */
 const START_BOTH = `
@@ -164,9 +165,5 @@ until { printf 'GET /version HTTP/1.0\\r\\n\\r\\n' >&3; grep -q 'cluster":"[0-9]
   sleep 0.1
 done 2> /dev/null
 patroni patroni.json & patroni=$!
-trap : TERM
-wait -n
-status=$?
-kill $etcd $patroni 2> /dev/null
-wait
-exit $status`;
+trap 'kill $etcd $patroni; wait' TERM
+wait -n`;
