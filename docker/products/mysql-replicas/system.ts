@@ -25,6 +25,8 @@ export default replicatedSystem<Gtids>({
       innodb_redo_log_capacity: '16M',
       gtid_mode: 'ON',
       enforce_gtid_consistency: 'ON',
+      // Without this, a replica stops for good if a power failure has damaged its relay log.
+      relay_log_recovery: 'ON',
       // A replica reconnects if it receives nothing from the primary for this many seconds. The default is 60.
       replica_net_timeout: '2',
     }),
