@@ -42,6 +42,23 @@ export const known: readonly KnownProblem[] = [
     when: { versions: ['3.0.2'], after: ['pause', 'zombie-leader'], during: ['leader change'] },
   },
   {
+    signature: [
+      '*/recovery',
+      '*/no verdict/recovery',
+      '*/no verdict/errors that no fault explains',
+      '*/no verdict/keys that were available at the end',
+      '*/no verdict/written keys that were read at the end',
+    ],
+    reason:
+      'If a paused primary takes the leader lock back, the standbys cannot follow it, and no synchronous commit ends.',
+    issue: 'https://github.com/patroni/patroni/pull/2689',
+    when: {
+      versions: ['3.0.2'],
+      after: ['pause', 'zombie-leader'],
+      printed: ['of the primary is behind recovery timeline'],
+    },
+  },
+  {
     signature: 'unique-ids/unique ids/duplicate id',
     reason:
       'After a crash, a sequence of PostgreSQL can repeat a value that a committed transaction has received.',

@@ -68,21 +68,24 @@ const thrown = (error: string): string => `${error}\n    at save (/db.js:1:1)\n\
 const DISK = { fault: 'disk-full', deniesResource: true };
 const KILL = { fault: 'kill', deniesResource: false };
 
-test('the core dump of a deliberate stop does not count against the next process if a kill cuts it short', async () => {
-  const dumps: SignaledProcess[] = [];
-  const signaled = { whyNoDump: '', take: async () => dumps.splice(0) };
-  const { node, exits, process, faults, outcome } = watched({ failStops: [/is_saved/] }, { signaled });
-  const found = await outcome(async () => {
-    faults.excuses = [DISK];
-    process.stderr = ASSERT;
-    await exits.detect(true);
-    faults.excuses = [];
-    dumps.push({ signal: 'SIGABRT', stack: undefined, hasDump: true });
-    await node.kill();
-    await node.start();
-  });
-  expect(found).toEqual(['stop']);
-});
+test.each([true, false])(
+  'the dump of a stop just before a kill does not count against the next process (seen earlier: %s)',
+  async (isSeen) => {
+    const dumps: SignaledProcess[] = [];
+    const signaled = { whyNoDump: '', take: async () => dumps.splice(0) };
+    const { node, exits, process, faults, outcome } = watched({ failStops: [/is_saved/] }, { signaled });
+    const found = await outcome(async () => {
+      faults.excuses = [DISK];
+      process.stderr = ASSERT;
+      if (isSeen) await exits.detect(true);
+      dumps.push({ signal: 'SIGABRT', stack: undefined, hasDump: true });
+      await node.kill();
+      faults.excuses = [];
+      await node.start();
+    });
+    expect(found).toEqual(['stop']);
+  },
+);
 
 test('every exit is a crash exactly once, whatever Labrys does before and after it, unless Labrys caused it', () =>
   fc.assert(

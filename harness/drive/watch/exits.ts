@@ -328,14 +328,16 @@ export class NodeExits implements Disposable {
     const ending = isAsTold(life, status) ? undefined : await endingOf(node, this.#request);
     const { reports, lines } = watch.output.afterExit(this.#request.time.now());
     const report = ending && decisiveOf(reports);
-    // If a kill has cut the core dump of a reported failure short, that dump must not count against the next process.
-    const mayHaveDump = ending !== undefined || isDying(life.reported, this.#request.time);
-    const [signaled] = node.signaled && mayHaveDump ? await signaledIn(node, true, true) : [];
+    const [signaled] = node.signaled && ending ? await signaledIn(node, true, true) : [];
     life.isOver = true;
     // If the node has crashed, the other failures may be results of the first one, but a race is a finding of its own.
     for (const other of reports)
       if (other.isCertain && other !== report && (!ending || other.goesOn)) this.#addReport(watch, other);
-    if (ending === undefined) return;
+    if (ending === undefined) {
+      // The core dumps of the failures just before a kill must not count against the next process.
+      if (isDying(life.reported, this.#request.time)) await signaledIn(node, true, true);
+      return;
+    }
     const exit = { status, lines: node.readOutput ? lines : ending.lastLines };
     const failure = this.#failureOf(watch, { report, signaled, exit });
     if (failure.isStarting) watch.failedStarts++;
