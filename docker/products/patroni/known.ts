@@ -59,6 +59,17 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
+    signature: '*/recovery/lasting damage',
+    reason:
+      'If the primary fails before it has registered a new synchronous standby, no other node takes over.',
+    issue: 'docker/products/patroni/README.md#known-problems',
+    when: {
+      options: { replication: ['synchronous'] },
+      message: ['acknowledged no write'],
+      printed: ['because i am not the healthiest node'],
+    },
+  },
+  {
     signature: 'unique-ids/unique ids/duplicate id',
     reason:
       'After a crash, a sequence of PostgreSQL can repeat a value that a committed transaction has received.',
