@@ -28,7 +28,10 @@ test.each(globSync('*/system.ts', { cwd: products }))(
         !['*', ...workloads].includes(workload) && `there is no workload ${workload}`,
         !/^\S.*\.$/.test(reason) && 'the reason is not a sentence',
         !isLink(issue) && 'the link is missing or broken',
-        signature.split('/').length < 3 && when.message === undefined && 'it matches every kind of anomaly',
+        signature.split('/').length < 3 &&
+          !when.message &&
+          !when.printed &&
+          'it matches every kind of anomaly',
         ...[...(when.after ?? []), ...(when.during ?? [])].map(
           (one) => !faults.has(one) && `there is no fault ${one}`,
         ),

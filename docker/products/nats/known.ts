@@ -78,6 +78,21 @@ export const known: readonly KnownProblem[] = [
   },
   {
     signature: [
+      '*/no verdict/longest time without an acknowledged write',
+      '*/no verdict/keys that were available at the end',
+      '*/no verdict/errors that no fault explains',
+    ],
+    reason: 'A stream is synced to disk only every two minutes, so a power failure can destroy it.',
+    issue: 'https://jepsen.io/analyses/nats-2.12.1',
+    when: {
+      options: { sync: ['2m', '10s'] },
+      after: POWER_FAILURES,
+      message: ['no leader received the request'],
+      printed: ['labrys/meta.inf": checksums do not match'],
+    },
+  },
+  {
+    signature: [
       ...LOSSES,
       'log/log/inconsistent offset',
       'log/log/skipped entry',
@@ -92,7 +107,11 @@ export const known: readonly KnownProblem[] = [
     when: { versions: ['2.9.10', '2.10.27'], during: ['leader change'] },
   },
   {
-    signature: ['*/stored data/wrong stored data', '*/no verdict/errors that no fault explains'],
+    signature: [
+      '*/stored data/wrong stored data',
+      '*/no verdict/errors that no fault explains',
+      '*/progress/a member was left behind under clean failures',
+    ],
     reason:
       'After a change of leader, the replicas of a stream can diverge, and some of them then lack or repeat messages.',
     issue: 'docs/results/bugs-found.md#new',
