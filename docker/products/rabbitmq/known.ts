@@ -1,4 +1,5 @@
 import type { KnownProblem } from 'labrys';
+import { lostWritesIn } from '../../shared/lost-writes.ts';
 
 export const known: readonly KnownProblem[] = [
   {
@@ -7,6 +8,13 @@ export const known: readonly KnownProblem[] = [
       'A node does not sync its feature flags, so it fails to start after a power failure soon after its first start.',
     issue: 'docs/results/bugs-found.md#new',
     when: { after: ['power-failure', 'torn-writes', 'lost-names'], message: ['case_clause,{ok,[]}'] },
+  },
+  {
+    signature: lostWritesIn('queue'),
+    reason:
+      'A node does not sync the directory of its write-ahead log, so a power failure can lose confirmed messages.',
+    issue: 'docker/products/rabbitmq/README.md#known-problems',
+    when: { versions: ['3.10.8'], after: ['lost-names'] },
   },
   {
     signature: '*/no verdict/longest time without an acknowledged write',
