@@ -12,4 +12,11 @@ export const known: readonly KnownProblem[] = [
     issue: 'docs/results/session-guarantees.md',
     when: { during: ['leader change'] },
   },
+  {
+    signature: ['*/crash', '*/recovery', '*/no verdict/recovery', '*/no verdict/could not run'],
+    reason:
+      'After a power failure, the index of the binary log can name a missing file, and the server never starts again.',
+    issue: 'docker/products/mariadb-replicas/README.md#known-problems',
+    when: { after: ['lost-names'], message: ['Aborting'], printed: ["Failed to open log (file './binlog."] },
+  },
 ];
