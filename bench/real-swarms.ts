@@ -45,14 +45,20 @@ const TICKS = 100;
 const machineSeconds = (): number =>
   cpus().reduce((sum, { times: { user, nice, sys, irq } }) => sum + user + nice + sys + irq, 0) / 1000;
 
+/** Returns the name of a process, and the CPU time in seconds that it has used without its children. */
+function usageOf(pid: string): { readonly name: string; readonly seconds: number } {
+  const [, name = '', rest = ''] = /\((.*)\) (.*)/.exec(readFileSync(`/proc/${pid}/stat`, 'utf8')) ?? [];
+  const [user, system] = rest.split(' ').slice(11, 13);
+  return { name, seconds: (Number(user) + Number(system)) / TICKS };
+}
+
 /** Returns the CPU time that all other running processes with a matching name have used, in seconds. */
 function secondsOf(names: RegExp): number {
-  return globSync('/proc/[0-9]*/stat').reduce((sum, file) => {
-    if (file === `/proc/${process.pid}/stat`) return sum;
+  return globSync('[0-9]*', { cwd: '/proc' }).reduce((sum, pid) => {
+    if (pid === String(process.pid)) return sum;
     try {
-      const [, name = '', rest = ''] = /\((.*)\) (.*)/.exec(readFileSync(file, 'utf8')) ?? [];
-      const [user, system] = rest.split(' ').slice(11, 13);
-      return names.test(name) ? sum + (Number(user) + Number(system)) / TICKS : sum;
+      const { name, seconds } = usageOf(pid);
+      return names.test(name) ? sum + seconds : sum;
     } catch {
       return sum;
     }
@@ -90,12 +96,6 @@ async function labrys(checkout: string, test: string, limitMs = 0) {
   // An older checkout prints no result if it is interrupted between two tests.
   const result = stdout === '' && timedOut ? tests.at(-1)! : (JSON.parse(stdout) as Result);
   return { result, tests, seconds: durationMs / 1000, lines, timedOut };
-}
-
-/** Returns the CPU time that a process has used, in seconds, without that of its children. */
-function secondsOfProcess(pid: string): number {
-  const [user, system] = readFileSync(`/proc/${pid}/stat`, 'utf8').split(') ')[1]!.split(' ').slice(11, 13);
-  return (Number(user) + Number(system)) / TICKS;
 }
 
 /** Returns the ID of a process that has a file open. */
@@ -190,14 +190,14 @@ const MEASUREMENTS: Record<string, Measurement> = {
       for (const history of globSync(join(results.path, '2*/history.jsonl'))) {
         const pid = tests.get(history)?.pid ?? holderOf(history);
         if (pid === undefined) continue;
-        beforeNamespaces ||= secondsOfProcess(String(swarm.pid));
+        beforeNamespaces ||= usageOf(String(swarm.pid)).seconds;
         const one = tests.get(history) ?? { pid };
         tests.set(history, one);
         if (one.seconds === undefined && readFileSync(history, 'utf8').includes('"invoke"'))
-          one.seconds = secondsOfProcess(pid) - (used.get(pid) ?? 0);
+          one.seconds = usageOf(pid).seconds - (used.get(pid) ?? 0);
         if (!one.hasEnded && existsSync(join(dirname(history), 'index.html'))) {
           one.hasEnded = true;
-          if (existsSync(`/proc/${pid}`)) used.set(pid, secondsOfProcess(pid));
+          if (existsSync(`/proc/${pid}`)) used.set(pid, usageOf(pid).seconds);
         }
       }
     const costs = [...tests.values()].flatMap(({ seconds }) => seconds ?? []);
