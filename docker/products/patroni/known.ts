@@ -50,7 +50,7 @@ export const known: readonly KnownProblem[] = [
       '*/no verdict/written keys that were read at the end',
     ],
     reason:
-      'If a paused primary takes the leader lock back, the standbys cannot follow it, and no synchronous commit ends.',
+      'If a paused primary takes the leader lock back, the standbys cannot follow it, and synchronous commits block.',
     issue: 'https://github.com/patroni/patroni/pull/2689',
     when: {
       versions: ['3.0.2'],

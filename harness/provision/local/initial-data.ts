@@ -2,7 +2,10 @@ import { mkdir } from 'node:fs/promises';
 import type { DataCopier } from '../initial-data.ts';
 import { nodeEnvironment } from '../../support/node-variables.ts';
 
-/** Returns a copier that keeps initial data as plain files, and copies them into the directory `data`. */
+/**
+ * Returns a copier that keeps initial data as plain files, and copies them into the directory `data`. It imports execa
+ * on demand, because that package is slow to load and most systems have no initial data.
+ */
 export const copierTo = (data: string): DataCopier => ({
   async create(cwd, { command: [program = '', ...words], env }, cancelSignal) {
     const { execa } = await import('execa');
