@@ -35,7 +35,7 @@ describe.skipIf(noNamespaces !== undefined)(unless(noNamespaces, 'without `await
   const answer = (): Promise<string> =>
     fetch(`http://${address}/ready`).then(
       () => 'a node answers',
-      () => 'none',
+      ({ cause }: { cause?: { code?: string } }) => String(cause?.code),
     );
 
   test('a test starts a cluster', async () => {
@@ -44,8 +44,8 @@ describe.skipIf(noNamespaces !== undefined)(unless(noNamespaces, 'without `await
     expect(await answer()).toBe('a node answers');
   });
 
-  test('it ends with that test', async () => {
-    await expect.poll(answer, { timeout: 30_000 }).toBe('none');
+  test('it ends with that test, and its ports are closed', async () => {
+    await expect.poll(answer).toBe('ECONNREFUSED');
   });
 });
 

@@ -1,4 +1,5 @@
 /** The entry point of the process that a {@link Child} starts. */
+import { addAbortListener } from 'node:events';
 import { createConnection, type Server, type Socket } from 'node:net';
 import { createBirpc } from 'birpc';
 import { EnvironmentError, LabrysError, UsageError } from '../errors.ts';
@@ -38,6 +39,8 @@ let isTesting = false;
 let hasFiles = false;
 let isEnding = false;
 const discarded = new AbortController();
+/** Aborted when the cluster that the parent process has used is gone. */
+const removed = new AbortController();
 
 /** Runs work that may start a cluster, and records that the process must not exit before that cluster is removed. */
 function interruptibly<T>(work: () => Promise<T>): Promise<T> {
@@ -70,7 +73,7 @@ const functions: ChildFunctions = {
         },
         more,
       ),
-    );
+    ).finally(() => waitsForParent && removed.abort());
     const { folder, plan, result, annotations } = run;
     const isCutShort = annotationsNamed(annotations, 'interrupted').length > 0 && !hasCrashed(run);
     return { folder, plan, result, isCutShort };
@@ -146,8 +149,18 @@ const waitForParent: NonNullable<Observer['beforeLoad']> = async (cluster, { pla
   }).finally(() => (waiting = undefined));
 };
 
+/**
+ * Forwards a server's connections to a node until the cluster has been removed, and then closes them. A connection that
+ * is made while the network is being removed would otherwise wait for minutes, because nothing is left to refuse it.
+ */
 function forward(server: Server, address: string): void {
+  const clients = new Set<Socket>();
+  addAbortListener(removed.signal, () => {
+    server.close();
+    for (const client of clients) client.destroy();
+  });
   server.on('connection', (client: Socket) => {
+    clients.add(client.on('close', () => clients.delete(client)));
     client.allowHalfOpen = true;
     const node = createConnection({ ...parseAddress(address), allowHalfOpen: true });
     node.on('error', () => client.destroy());
