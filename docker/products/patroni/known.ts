@@ -59,6 +59,18 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
+    signature: ['*/crash', '*/recovery', '*/no verdict/recovery'],
+    reason:
+      'If a paused primary takes the leader lock back, two nodes can begin timelines with the same number, and a standby then cannot replay the log.',
+    issue: 'https://github.com/patroni/patroni/pull/2689',
+    when: {
+      versions: ['3.0.2'],
+      after: ['pause', 'zombie-leader'],
+      printed: ['updated leader lock during demoting self'],
+      message: ['invalid lp', 'invalid pages', 'did not become ready'],
+    },
+  },
+  {
     signature: '*/recovery/lasting damage',
     reason:
       'If the primary fails before it has registered a new synchronous standby, no other node takes over.',
