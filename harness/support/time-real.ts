@@ -7,7 +7,8 @@ export function realTime(): Time {
   let began = performance.now();
   const [ownSlowdown, idleShare] = [ownSlowdownMeter(), idleShareMeter()];
   const after: Time['after'] = (ms, then) => {
-    const timer = setTimeout(then, ms);
+    // A deadline may have passed already, and Node prints a warning for a negative delay.
+    const timer = setTimeout(then, Math.max(0, ms));
     return { cancel: () => clearTimeout(timer) };
   };
   return {
