@@ -94,7 +94,7 @@ export class Operator {
         await this.#at(old, context, (query) => query('SET GLOBAL read_only = ON'));
         this.#primary = successor;
         this.#diverged.add(old);
-        for (const node of this.#nodes) if (node !== successor) this.#uninformed.add(node);
+        this.#uninformed.add(old).delete(successor);
       } finally {
         // Ignore errors. If a fault prevents a server from taking its new role now, the server is repaired after the
         // fault has been healed.
@@ -109,17 +109,21 @@ export class Operator {
 
   /**
    * Stops replication on all replicas. The future primary, `successor`, stops last, so that no other replica is ahead
-   * of it.
+   * of it. Each replica forgets its primary, because it would otherwise resume replication if it were restarted.
    */
   async #stopReplicas(successor: Node, context: SystemContext): Promise<void> {
+    const stop = (node: Node, query: Query): Promise<void> => {
+      this.#uninformed.add(node);
+      return detach(query, this.#nodes.indexOf(node) + 1);
+    };
     for (const node of this.#nodes)
       if (node !== this.#primary && node !== successor)
-        await this.#at(node, context, (query) => query('STOP REPLICA'));
+        await this.#at(node, context, (query) => stop(node, query));
     const position = await this.#at(this.#primary, context, (query) => this.#tokens.position(query));
     await this.#at(successor, context, async (query) => {
       for (let waited = 0; !(await this.#tokens.hasReached(query, position, '')); waited += WAIT_MS)
         if (waited >= CATCH_UP_MS) throw new Error(`${successor.name} lags too far behind`);
-      await query('STOP REPLICA');
+      await stop(successor, query);
     });
   }
 
