@@ -107,6 +107,18 @@ export const known: readonly KnownProblem[] = [
     when: { versions: ['2.9.10', '2.10.27'], during: ['leader change'] },
   },
   {
+    // Such a message may first be read long after the change of leader.
+    signature: 'set/set-full/lost',
+    reason:
+      'After a change of leader, the replicas of a stream can diverge, and some of them then lack or repeat messages.',
+    issue: 'docs/results/bugs-found.md#new',
+    when: {
+      versions: ['2.9.10', '2.10.27'],
+      after: ['leader change'],
+      message: ['Its add was never acknowledged'],
+    },
+  },
+  {
     signature: [
       '*/stored data/wrong stored data',
       '*/no verdict/errors that no fault explains',

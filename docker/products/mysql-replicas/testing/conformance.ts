@@ -3,7 +3,9 @@ import { NotApplied, type Runtime, type System } from '../../../../harness/index
 import { testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import { realTime } from '../../../../harness/support/time-real.ts';
 import sessions from '../../../../workloads/sessions.ts';
+import { queryOnce } from '../../../shared/mysql/mysql-session.ts';
 import { inSession, newSession, testSessionTokens } from '../../../shared/testing/sessions.ts';
+import { ADMIN } from '../operator.ts';
 
 /** Defines the tests for MySQL or MariaDB with asynchronous replication on the given runtime. */
 export function replicasConformance(system: System, runtime: Runtime): void {
@@ -31,5 +33,25 @@ export function replicasConformance(system: System, runtime: Runtime): void {
     expect(await until(() => one.read(inSession(later, 'later')).catch(() => undefined))).toBe(written);
     const answer = await one.read(inSession(unlucky, 'lost')).catch((error: unknown) => error);
     expect(answer).toEqual(system.name === 'mariadb-replicas' ? kept : expect.any(NotApplied));
+  });
+
+  test('a replica that restarts during a failover does not return to the old primary', async () => {
+    const replica = product.node('n1');
+    const settings = { options: {}, bug: undefined, runtime: runtime.name };
+    const context = { settings, time: realTime(), signal: new AbortController().signal };
+    const status = () => queryOnce(ADMIN, replica, 'SHOW REPLICA STATUS', context);
+    // The operator pauses after it has stopped the replicas, so that the old primary gets ahead of them.
+    const sleep = async (): Promise<void> => {
+      const rows = await status();
+      if (rows.every((row) => (row['Replica_IO_Running'] ?? row['Slave_IO_Running']) === 'No'))
+        await replica.kill();
+    };
+    const failover = system.admin?.['failover']?.run(replica, {
+      ...context,
+      time: { ...context.time, sleep },
+    });
+    await expect(failover).rejects.toThrow(Error);
+    await replica.start();
+    expect(await until(() => status().catch(() => undefined))).toEqual([]);
   });
 }
