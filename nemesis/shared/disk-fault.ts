@@ -6,6 +6,7 @@ import {
   type Injection,
 } from '../../harness/fault.ts';
 import type { DiskOperation, DiskFault, Node } from '../../harness/runtime.ts';
+import { diskOf, faultsOf, layeredDiskFault } from './disk-layers.ts';
 import { confirmed, indeterminate, namesIn, probed } from './evidence.ts';
 import { forEachNode } from './for-each-node.ts';
 import { nothing, once } from './heal.ts';
@@ -29,8 +30,6 @@ const TRIES = 170;
 /** How long to wait for a node to use its disk. */
 const USE_MS = 2000;
 const RETRY_MS = 20;
-/** The operations of each node that have a fault. A second fault would replace the first, and either heal would end both. */
-const faulty = new WeakMap<Node, Set<DiskOperation>>();
 
 /**
  * Creates a fault that makes disks fail or slow down. Disk errors may cause a program to exit. If the fault needs the
@@ -64,17 +63,17 @@ export function diskFault(
       if ('none' in targets) return nothing(targets.none);
       const { nodes } = targets;
       const failing = await Promise.all(nodes.map((node) => failureOf(node, operation, trouble, 3)));
+      // The probes could not tell two faults of the same operation apart.
       if (
         failing.some((failure) => failure !== undefined) ||
-        nodes.some((node) => faulty.get(node)?.has(operation))
+        nodes.some((node) => faultsOf(node, operation).length > 0)
       )
         return nothing('their disks already have this fault');
-      for (const node of nodes) faulty.set(node, new Set(faulty.get(node)).add(operation));
-      const refused = await forEachNode(nodes, (node) => diskOf(node).setFault(operation, trouble));
+      const layer = layeredDiskFault(operation, trouble);
+      const refused = await forEachNode(nodes, layer.add);
       const restore = async (): Promise<void> => {
-        const stuck = await forEachNode(nodes, (node) => diskOf(node).setFault(operation, {}));
+        const stuck = await forEachNode(nodes, layer.remove);
         if (stuck.length > 0) throw new Error(`could not heal: ${stuck.join('; ')}`);
-        for (const node of nodes) faulty.get(node)?.delete(operation);
       };
       const names = nodes.map((node) => node.name);
       const active =
@@ -164,9 +163,4 @@ async function failureOf(
     if (error === undefined) return undefined;
   }
   return undefined;
-}
-
-export function diskOf(node: Node): NonNullable<Node['disk']> {
-  if (node.disk === undefined) throw new Error('the node has an ordinary disk');
-  return node.disk;
 }

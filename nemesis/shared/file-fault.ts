@@ -7,7 +7,7 @@ import {
   type Injection,
 } from '../../harness/fault.ts';
 import type { Damage, Node } from '../../harness/runtime.ts';
-import { diskOf } from './disk-fault.ts';
+import { diskOf } from './disk-layers.ts';
 import { confirmed, indeterminate, probed } from './evidence.ts';
 import { forEachNode } from './for-each-node.ts';
 import { nothing, once } from './heal.ts';

@@ -2,7 +2,7 @@ import type { Evidence, Fault, Injection } from '../../harness/fault.ts';
 import type { Random } from '../../harness/random.ts';
 import type { Node, UnsyncedData } from '../../harness/runtime.ts';
 import type { Time } from '../../harness/time.ts';
-import { diskOf } from './disk-fault.ts';
+import { diskOf } from './disk-layers.ts';
 import { confirmed, evidenceOfState, indeterminate, probed } from './evidence.ts';
 import { forEachNode } from './for-each-node.ts';
 import { nothing, once } from './heal.ts';

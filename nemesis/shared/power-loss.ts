@@ -1,6 +1,6 @@
 import type { Random } from '../../harness/random.ts';
 import type { Node, UnsyncedData } from '../../harness/runtime.ts';
-import { diskOf } from './disk-fault.ts';
+import { diskOf } from './disk-layers.ts';
 
 /** The kinds of power failure. They differ in how much of the unsynced data survives (see {@link drawSurvivors}). */
 export type PowerLoss = 'power-failure' | 'torn-writes' | 'lost-names';

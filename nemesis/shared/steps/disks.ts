@@ -1,5 +1,5 @@
 import type { DiskFault, DiskOperation, Node } from '../../../harness/runtime.ts';
-import { diskOf } from '../disk-fault.ts';
+import { diskOf, layeredDiskFault } from '../disk-layers.ts';
 import { orGiveUp, type ScenarioCluster, type Undo } from '../scenario-cluster.ts';
 import { actOn, markAffected, noteStep, type ScenarioState } from './state.ts';
 import { sleep, until } from './waiting.ts';
@@ -53,13 +53,14 @@ async function breakDisk(
   operation: DiskOperation,
   trouble: DiskFault,
 ): Promise<Undo> {
-  await diskOf(node).setFault(operation, trouble);
+  const layer = layeredDiskFault(operation, trouble);
+  await layer.add(node);
   const [what, actsAs] =
     operation === 'allocate' ? ['disk-full', 'disk-full'] : [`disk-error for ${operation}s on`, 'disk-error'];
   state.context.note(`${what} ${node.name}`, [node.name], { actsAs, mayEndPrograms: true });
   const repair = async (): Promise<void> => {
     if (!state.effects.has(repair)) return;
-    await diskOf(node).setFault(operation, {});
+    await layer.remove(node);
     state.effects.delete(repair);
     noteStep(state, 'repair the disk of', [node]);
   };
@@ -105,15 +106,16 @@ async function stallSyncs(state: ScenarioState, nodes: readonly Node[], ms: numb
 
 async function delaySyncs(state: ScenarioState, nodes: readonly Node[], delayMs: number): Promise<Undo> {
   const { effects, observations } = state;
+  const layer = layeredDiskFault('sync', { delayMs });
   const undo = async (): Promise<void> => {
     if (!effects.has(undo)) return;
-    await actOn('restore the disk of', nodes, (node) => diskOf(node).setFault('sync', {}));
+    await actOn('restore the disk of', nodes, layer.remove);
     effects.delete(undo);
     noteStep(state, 'restore the speed of syncs on', nodes);
   };
   effects.set(undo, undo);
   markAffected(state, nodes);
-  await actOn('slow down the disk of', nodes, (node) => diskOf(node).setFault('sync', { delayMs }));
+  await actOn('slow down the disk of', nodes, layer.add);
   noteStep(state, `delay each sync by ${delayMs} ms on`, nodes, 'slow-disk');
   for (const node of nodes)
     observations.inBackground(diskOf(node).probe('sync'), ({ ms }) => {
@@ -131,13 +133,14 @@ async function hangDisk(
 ): Promise<Undo> {
   const { context, effects, observations } = state;
   const { delays } = context.scenario;
+  const layer = layeredDiskFault('sync', { delayMs: HANG_MS.real });
   const undo = async (): Promise<void> => {
     if (!effects.has(undo)) return;
     if (delays) {
       // A simulated sync cannot be shortened once it has begun, so only a restart ends it.
       await steps.kill(node);
       delays.stallSyncs(node.name, 0);
-    } else await diskOf(node).setFault('sync', {});
+    } else await layer.remove(node);
     effects.delete(undo);
     noteStep(state, 'repair the disk of', [node]);
     if (delays) await steps.restart(node);
@@ -146,7 +149,7 @@ async function hangDisk(
   markAffected(state, [node]);
   if (delays) delays.stallSyncs(node.name, HANG_MS.simulated);
   else {
-    await diskOf(node).setFault('sync', { delayMs: HANG_MS.real });
+    await layer.add(node);
     const synced = await Promise.race([diskOf(node).probe('sync'), context.time.sleep(HANG_MS.probe)]);
     if (synced) observations.missed(`a sync on ${node.name} was not delayed`);
     else observations.saw(`a sync on ${node.name} hung`);
