@@ -36,6 +36,9 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
 });
 
+// Labrys must start as it does for a user, without the export condition that selects its sources.
+delete process.env['NODE_OPTIONS'];
+
 /** Matches the line that announces a test, and the line that is printed when its load begins. */
 const [ANNOUNCED, LOAD_BEGINS] = [/ nodes? on \w+, /, /^ +0 s {2}main/];
 /** The number of clock ticks per second in /proc. */
@@ -203,7 +206,25 @@ const MEASUREMENTS: Record<string, Measurement> = {
     const costs = [...tests.values()].flatMap(({ seconds }) => seconds ?? []);
     costs[0]! += beforeNamespaces;
     const mean = costs.reduce((sum, seconds) => sum + seconds) / costs.length;
-    return `${mean.toFixed(2)} s of CPU time before the first operation of a test (${costs.map((seconds) => seconds.toFixed(2)).join(', ')})`;
+    return `${mean.toFixed(3)} s of CPU time before the first operation of a test (${costs.map((seconds) => seconds.toFixed(2)).join(', ')})`;
+  },
+  // On two cores, the 13 tests of that swarm run in four to six processes, and this assumes four. The checkout must be a built package.
+  async 'preparation-floor'(checkout) {
+    using folder = mkdtempDisposableSync(join(tmpdir(), 'labrys-bench-'));
+    const words = [
+      join(import.meta.dirname, 'bare-start.mjs'),
+      join(checkout, 'dist/docker/protocols/raft/system.js'),
+      folder.path,
+    ];
+    const run = () =>
+      execa(process.execPath, words, {
+        lines: true,
+        env: { NODE_COMPILE_CACHE: join(folder.path, 'cache') },
+      });
+    await run();
+    const [first = NaN, second = NaN, third = NaN] = (await run()).stdout.map(Number);
+    const later = (second + third) / 2;
+    return `${((4 * first + 9 * later) / 13).toFixed(3)} s of CPU time (${first.toFixed(2)} s in a new process, and ${later.toFixed(2)} s later)`;
   },
   // At this rate, the tests run one after the other. A subscription would be a fourth copy of the data.
   async start(checkout, seed) {

@@ -14,7 +14,6 @@ import { locatedMessage, locationOf } from '../support/source-location.ts';
 import { checkRun } from './check-run.ts';
 import type { ChildFunctions, Failure, ParentFunctions } from './child-protocol.ts';
 import type { Observer } from './run-test.ts';
-import { shrinkRun } from './shrink/shrink-run.ts';
 import { runPart } from './swarm-part.ts';
 import { testSystem } from './test-system.ts';
 import { hasCrashed, ThreadPolicy } from './thread-policy.ts';
@@ -105,7 +104,10 @@ const functions: ChildFunctions = {
     return reply;
   },
   check: (request) => checkRun(request, { print }),
-  shrink: (request) => interruptibly(() => shrinkRun(request, print)),
+  async shrink(request) {
+    const { shrinkRun } = await import('./shrink/shrink-run.ts');
+    return await interruptibly(() => shrinkRun(request, print));
+  },
   async control(name, action) {
     const node = waiting?.nodes.find((one) => one.name === name);
     if (node === undefined)

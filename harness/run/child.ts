@@ -109,6 +109,8 @@ export class Child implements AsyncDisposable {
 function start(needsNamespaces: boolean, showsOutput: boolean): ChildProcess {
   const node = [
     process.execPath,
+    // The heap for new objects would grow to this size anyway, but only after many collections while the modules load.
+    '--min-semi-space-size=16',
     ...(PROGRAM.endsWith('.ts')
       ? ['--conditions=@labrys/source', `--import=${import.meta.resolve('../support/source-imports.ts')}`]
       : []),

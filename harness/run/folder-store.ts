@@ -12,7 +12,6 @@ import { openRunLog } from '../record/run-log.ts';
 import { shiftTimes } from '../record/shift-times.ts';
 import { caseOfRun, junitXml } from '../report/junit.ts';
 import { replaceFile } from '../support/replace-file.ts';
-import { renderRun } from '../report/report.ts';
 import { isPartialResult, recordVerdict, TREND, trendLine } from '../report/trend/trend.ts';
 import { command } from '../support/hints.ts';
 import { writeFailure } from '../support/inspect-error.ts';
@@ -152,7 +151,7 @@ export class ResultFiles {
           join(folder, 'junit.xml'),
           junitXml([caseOfRun({ plan: maskedPlan(plan), result }, folder)]),
         );
-      await renderRun(folder, read);
+      await (await import('../report/report.ts')).renderRun(folder, read);
     } catch (error) {
       this.#print(`The report could not be written: ${(error as Error).message}`);
       this.#print(`The verdict is not affected. Try again with \`${command('report', folder)}\`.`);

@@ -2,8 +2,8 @@ import {
   accessSync,
   constants,
   existsSync,
-  globSync,
   mkdirSync,
+  readdirSync,
   readFileSync,
   renameSync,
   rmSync,
@@ -73,8 +73,8 @@ function sourcesOf({ name }: NativeProgram): {
   readonly files: readonly string[];
 } {
   const folder = join(sources, name);
-  const files = globSync('*.[ch]', { cwd: folder })
-    .filter((file) => file !== 'fuzz.c')
+  const files = readdirSync(folder)
+    .filter((file) => /\.[ch]$/.test(file) && file !== 'fuzz.c')
     .toSorted();
   return { folder, files };
 }
