@@ -59,7 +59,7 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    signature: ['*/crash', '*/recovery', '*/no verdict/recovery'],
+    signature: '*/crash',
     reason:
       'If a paused primary takes the leader lock back, two nodes can begin timelines with the same number, and a standby then cannot replay the log.',
     issue: 'https://github.com/patroni/patroni/pull/2689',
@@ -67,7 +67,7 @@ export const known: readonly KnownProblem[] = [
       versions: ['3.0.2'],
       after: ['pause', 'zombie-leader'],
       printed: ['updated leader lock during demoting self'],
-      message: ['invalid lp', 'invalid pages', 'did not become ready'],
+      message: ['invalid lp'],
     },
   },
   {
