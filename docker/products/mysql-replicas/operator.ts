@@ -37,6 +37,11 @@ export interface Replication {
    * sends it all the transactions that it is missing.
    */
   follow(address: string): string;
+  /**
+   * True if a former primary must never be promoted again. A server that has been emptied keeps its identity, so it would
+   * give the ids of its lost transactions to new ones, and a session's token would no longer reveal the loss.
+   */
+  readonly promotesOnce?: true;
 }
 
 /**
@@ -87,6 +92,8 @@ export class Operator {
       const old = this.#primary;
       const successor = this.#nodes[(this.#nodes.indexOf(old) + 1) % this.#nodes.length] as Node;
       if (successor === old || this.#uninformed.has(successor)) throw new Error('no replica can take over');
+      if (this.#replication.promotesOnce && successor === this.#nodes[0])
+        throw new Error('every server has already been the primary');
       await time.sleep(Math.max(0, (this.#nextFailover - time.now()) / 1e6), signal);
       try {
         await this.#stopReplicas(successor, context);

@@ -34,6 +34,7 @@ export default replicatedSystem<Gtids>({
   }),
   replication: {
     forget: ['RESET BINARY LOGS AND GTIDS'],
+    promotesOnce: true,
     follow(address) {
       const { host, port } = parseAddress(address);
       return `CHANGE REPLICATION SOURCE TO SOURCE_HOST = '${host}', SOURCE_PORT = ${port}, SOURCE_USER = 'labrys',

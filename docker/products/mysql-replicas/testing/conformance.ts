@@ -9,7 +9,7 @@ import { ADMIN } from '../operator.ts';
 
 /** Defines the tests for MySQL or MariaDB with asynchronous replication on the given runtime. */
 export function replicasConformance(system: System, runtime: Runtime): void {
-  const product = testCluster(system, runtime, { size: 2 });
+  const product = testCluster(system, runtime, { size: 3 });
   testSessionTokens(product);
 
   test('a failover loses a write everywhere, and only MariaDB takes its token for reached', async () => {
@@ -36,7 +36,7 @@ export function replicasConformance(system: System, runtime: Runtime): void {
   });
 
   test('a replica that restarts during a failover does not return to the old primary', async () => {
-    const replica = product.node('n1');
+    const replica = product.node('n3');
     const settings = { options: {}, bug: undefined, runtime: runtime.name };
     const context = { settings, time: realTime(), signal: new AbortController().signal };
     const status = () => queryOnce(ADMIN, replica, 'SHOW REPLICA STATUS', context);
