@@ -342,16 +342,20 @@ export class RunDriver {
     await observers;
     await exits.detect(true);
     const loop = await this.#load.close();
+    const { recorder } = this.#request;
+    // These periods are recorded after a failure too, because they may be its cause.
+    const unrecorded = this.#annotate(() => {
+      for (const details of this.#load.busyPeriods)
+        recorder.annotate('busy', details.slowdown ? 'the machine was busy' : 'the machine stalled', {
+          details,
+        });
+    });
+    failure ??= unrecorded;
     failure ??= this.#annotate(() => {
-      const { recorder } = this.#request;
       for (const line of this.#load.errors) recorder.annotate('errors', line);
       if (loop.coarse)
         recorder.annotate('coarse', `the event loop lagged by up to ${loop.maxMs} ms`, {
           details: { ...loop },
-        });
-      for (const details of this.#load.busyPeriods)
-        recorder.annotate('busy', details.slowdown ? 'the machine was busy' : 'the machine stalled', {
-          details,
         });
       const { usedOthersSince, classifiedErrors } = this.#load;
       recorder.annotate('phase', 'end', {
