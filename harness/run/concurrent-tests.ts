@@ -26,6 +26,8 @@ interface RunningTest {
   readonly starting: DisposableStack;
   /** True if the test has found a violation, and is stopping because of it. */
   isStopping?: boolean;
+  /** True if another test has run at the same time. */
+  hadCompany?: boolean;
   ended: Promise<void>;
 }
 
@@ -112,8 +114,8 @@ export class ConcurrentTests implements AsyncDisposable {
     return hasRoom(this.#processors, usage, reserves);
   }
 
-  /** Starts a test. `onEnd` is not called if the test is discarded. */
-  start(request: PartRequest, place: Place, onEnd: (part: FinishedPart) => void): void {
+  /** Starts a test. `onEnd` learns whether another test ran beside it, and is not called if the test is discarded. */
+  start(request: PartRequest, place: Place, onEnd: (part: FinishedPart, hadCompany: boolean) => void): void {
     const isFree = (lane: Child | undefined): boolean => this.#running.every(({ child }) => child !== lane);
     const child =
       this.#runsHere && isFree(undefined)
@@ -123,13 +125,16 @@ export class ConcurrentTests implements AsyncDisposable {
     starting.adopt(performance.now(), (began) => (this.#latestStartMs = performance.now() - began));
     if (child) starting.use(waitingFor('the next test to start'));
     const test: RunningTest = { request, place, child, starting, ended: Promise.resolve() };
-    this.#running.push(test);
+    if (this.#running.push(test) > 1) for (const one of this.#running) one.hadCompany = true;
     const observer = { ...this.#observer, update: this.#updateOf(undefined) };
     test.ended = (child ? child.call.runPart(request) : runPart(request, observer, this.#signals))
-      .then(onEnd, (error: unknown) => {
-        // A child that is interrupted while it is loading exits at once.
-        if (!this.#signals.discard.aborted && !(child && this.#signals.stop.aborted)) throw error;
-      })
+      .then(
+        (part) => onEnd(part, test.hadCompany === true),
+        (error: unknown) => {
+          // A child that is interrupted while it is loading exits at once.
+          if (!this.#signals.discard.aborted && !(child && this.#signals.stop.aborted)) throw error;
+        },
+      )
       .catch((error: unknown) => this.#failed.abort(error))
       .finally(() => {
         starting.dispose();

@@ -36,6 +36,24 @@ describe.skipIf(!unlessInside.here)(`a swarm on real nodes${unlessInside.reason}
     expect(firstLines).toEqual([expect.stringMatching(/^created by \d+$/), firstLines[0]]);
   });
 
+  test('repeats a test alone if it had no verdict while another ran beside it on an overloaded machine', async () => {
+    using folder = mkdtempDisposableSync(join(tmpdir(), 'labrys-real-swarm-'));
+    const system = join(import.meta.dirname, 'testing/overloaded-once.ts');
+    const crowded = (name: string) => ({
+      time: 4000,
+      nemesis: 'none',
+      options: { marker: join(folder.path, name) },
+    });
+    const together = await swarmOf(system, [crowded('together'), { time: 2000, nemesis: 'none' }]);
+    expect(together.run.result.verdict, together.lines.join('\n')).toBe('pass');
+    expect(together.lines).toContainEqual(expect.stringMatching(/^test 1 of 2 .* will be repeated alone/));
+    expect(together.firstLines).toHaveLength(3);
+
+    const alone = await swarmOf(system, [crowded('alone')]);
+    expect(alone.run.result.sentence).toMatch(/the machine was overloaded/);
+    expect([alone.run.result.verdict, alone.firstLines.length]).toEqual(['could-not-run', 1]);
+  });
+
   test('stops a test at its violation, and discards the test that runs beside it', async () => {
     // If these tests ran one after the other, or to their ends, or healed all faults, they would exceed the time limit.
     const long = { time: 600_000, workload: 'register' };

@@ -17,7 +17,7 @@ import { ResultFiles } from './folder-store.ts';
 import { ConcurrentTests, MOST_UNSTARTED } from './concurrent-tests.ts';
 import type { Observer, Run } from './run-test.ts';
 import { inStartingOrder, type Place, placeOf } from './side-by-side.ts';
-import type { FinishedPart, RealSwarmOptions } from './swarm-part.ts';
+import type { FinishedPart, PartRequest, RealSwarmOptions } from './swarm-part.ts';
 import { NO_TESTS, outcomeWords, withTest } from './swarm-totals.ts';
 
 /** One in this many tests starts its nodes without their initial data, because first starts have bugs too. */
@@ -78,7 +78,12 @@ export async function runRealSwarm(
   return { folder, plan, result, annotations, interrupted: isInterrupted, violations, troubled };
 }
 
-/** Starts each test as soon as there is room for it, and resolves when all that were started have ended. */
+/**
+ * Starts each test as soon as there is room for it, and resolves when all that were started have ended.
+ *
+ * The use of the processor can only be estimated, so the tests sometimes overload the machine themselves. A test that has
+ * no verdict after that is repeated alone at the end, and only the repetition counts.
+ */
 async function runTests(
   swarm: Test,
   tests: readonly TestOptions[],
@@ -103,10 +108,13 @@ async function runTests(
       isQuiet: faults.values().every(isMaintenance),
     };
   };
+  // If the swarm was interrupted between two tests, one more begins and ends at once, in order to record that.
+  const isOver = (): boolean => finished.isStuck || finished.isInterrupted || ended.aborted;
+  const crowded: { readonly number: number; readonly request: PartRequest; readonly part: FinishedPart }[] =
+    [];
   for await (const { number, test: options, place } of inStartingOrder(tests, describe)) {
     await concurrent.untilRoom(place);
-    // If the swarm was interrupted between two tests, one more begins and ends at once, in order to record that.
-    if (finished.isStuck || finished.isInterrupted || ended.aborted) break;
+    if (isOver()) break;
     const initialCopies = number % FROM_NOTHING === FROM_NOTHING - 1 ? undefined : copies.folder;
     const request = {
       system,
@@ -117,10 +125,33 @@ async function runTests(
       initialCopies,
       reported: [...reported],
     };
-    concurrent.start(request, place, (part) => finished.add(number, part));
+    concurrent.start(request, place, (part, hadCompany) => {
+      if (!hadCompany || !part.wasOverloaded || !lacksVerdict(part)) return finished.add(number, part);
+      crowded.push({ number, request, part });
+      observer.print(
+        `test ${number + 1} of ${tests.length} had no verdict on an overloaded machine, and will be repeated alone`,
+      );
+    });
   }
   await concurrent.untilRoom(undefined);
+  for (const { number, request, part } of crowded) {
+    if (isOver()) {
+      finished.add(number, part);
+      continue;
+    }
+    concurrent.start({ ...request, reported: [...reported] }, undefined, (again) =>
+      finished.add(number, again),
+    );
+    await concurrent.untilRoom(undefined);
+    if (night) rmSync(part.folder, { recursive: true, force: true });
+  }
 }
+
+/** Returns whether a test that ran to its end neither passed, nor found a new violation, nor showed only known problems. */
+const lacksVerdict = (part: FinishedPart): boolean =>
+  !part.interrupted &&
+  !hasNewViolation(part) &&
+  (part.hasBadNews || (part.verdict !== 'pass' && !part.isKnown));
 
 const unknownViolationsOf = ({ plan, result }: Pick<Run, 'plan' | 'result'>): readonly string[] =>
   unknownSignaturesOf(plan, result).filter(isViolation);

@@ -1,11 +1,13 @@
 /** Runs one test of a swarm on real nodes, either in the swarm's own process or in a {@link Child}. */
 import { STORED_DATA } from '../drive/ending/stored-data.ts';
+import { overloadIn } from '../judge/overload.ts';
 import { RECOVERY } from '../judge/symptoms.ts';
 import { covers, CRASH, PROGRESS, withoutPrefix } from '../known-problem.ts';
 import type { Test } from '../plan/command-line.ts';
 import { prepare, type PreparedTest } from '../plan/prepare.ts';
 import { hasEarlyVerdict } from '../plan/select-workload.ts';
 import type { SwarmOutcome } from '../plan/swarm/outcome.ts';
+import { mainPhase } from '../record/main-phase.ts';
 import { modelsOf } from '../record/plan-models.ts';
 import type { Plan } from '../record/plan.ts';
 import { isViolation, prefixOf } from '../record/signature.ts';
@@ -45,6 +47,8 @@ export interface PartRequest
 export interface FinishedPart extends Judged, Required<SwarmOutcome> {
   readonly figures: SwarmFigures;
   readonly interrupted: boolean;
+  /** True if the machine was overloaded at a time when that can cost a test its verdict. */
+  readonly wasOverloaded: boolean;
 }
 
 /** Plans a test of a swarm, and records it in its own directory. */
@@ -60,9 +64,12 @@ export async function runPart(
     needsMap,
     interrupts,
   });
-  const { folder, result, interrupted } = run;
+  const { folder, result, interrupted, annotations } = run;
   const figures = figuresOf(run, prepared.faultKinds ?? []);
-  return { folder, plan: run.plan, result, ...outcomeOf(run), figures, interrupted };
+  const wasOverloaded =
+    overloadIn(annotations)?.lastedMostOfLoad === true ||
+    overloadIn(annotations, mainPhase(annotations)?.to) !== undefined;
+  return { folder, plan: run.plan, result, ...outcomeOf(run), figures, interrupted, wasOverloaded };
 }
 
 /**
