@@ -351,6 +351,11 @@ const FORMATS: readonly (readonly [RegExp, Read])[] = [
     /"s":"F", .*"msg":"((?:Fatal assertion|Invariant failure)".*)/,
     ([text = '']) => ownAssertion([text.replace(/"(?:.*?"expr":"(.*?)")?.*/, ' $1').trim()]),
   ],
+  // MongoDB replaces the message that C++ prints for an uncaught exception.
+  [
+    /"s":"F", .*"message":"(?:DBException::toString|std::exception::what)\(\): (.+?)(?:\\n|"\})/,
+    ([message = '']) => exception(message, [], true),
+  ],
   [/\bInnoDB\]?:? (Assertion failure(?::| in file) .+|\[FATAL\] .+)$|\[FATAL\] InnoDB: (.+)$/, ownAssertion],
   [
     /^\d+:[MSCX] .* # (?:==> (\S+:\d+) ('.+' is not true)|(Guru Meditation: .+))$/,

@@ -67,6 +67,10 @@ test.each([
     '2027-01-03 11:06:10.312 GMT [1] LOG:  server process (PID 7) was terminated by signal 11: Segmentation fault',
     'SIGSEGV',
   ],
+  [
+    String.raw`{"s":"F",  "c":"CONTROL", "msg":"Writing fatal message","attr":{"message":"DBException::toString(): TooManyFilesOpen: no eventfd\nActual exception type: mongo::X\n"}}`,
+    'TooManyFilesOpen: no eventfd',
+  ],
   ['run.sh: line 3:   812 Segmentation fault      ./server', 'SIGSEGV'],
 ])('%s is the report of a server or a shell', (line, title) => {
   expect(reportsIn([line]).map((report) => causeOf({ report }).title)).toEqual([title]);
