@@ -151,6 +151,11 @@ test.each<readonly [string, Given, string]>([
   ['not the only node that serves none', { request: serving((name) => name !== 'n1') }, 'n2 n3'],
   ['not a fixed leader', { request: fixedLeader(async () => [{ node: 'n1' }, { node: 'n3' }]) }, 'n2'],
   [
+    'not a fixed leader that was dispensable before it became the leader',
+    { writes: WITHOUT_N2, request: fixedLeader(async () => [{ node: 'n2' }]) },
+    'n1 n3',
+  ],
+  [
     'only a dispensable one if the fixed leader is unknown',
     { writes: WITHOUT_N2, request: fixedLeader(() => Promise.reject(new Error())) },
     'n2',

@@ -243,7 +243,8 @@ export class RecoveryCheck {
     const all = [...new Set([...known, ...candidates.filter(hasPeer)])];
     if (!system.fixedLeader) return all;
     const leaders = await system.leaders?.(all, { settings, time, signal }).catch(() => undefined);
-    return all.filter((one) => known.includes(one) || leaders?.every(({ node }) => node !== one.name));
+    // An operator may have made a node the leader since the cluster worked without it.
+    return leaders ? all.filter((one) => leaders.every(({ node }) => node !== one.name)) : known;
   }
 
   /** Returns whether the others serve while each of these nodes is down. If not, although they can, it records a violation. */
