@@ -13,6 +13,16 @@ export const known: readonly KnownProblem[] = [
     when: { during: ['leader change'] },
   },
   {
+    signature: [
+      ...['diverged', 'lost', 'resurrected'].map((kind) => `sessions/convergence/${kind}`),
+      ...['missed write', 'overwritten value', 'conflicting orders'].map((kind) => `sessions/causal/${kind}`),
+    ],
+    reason:
+      'A transaction that is rolled back because the binary log cannot be written or synced still takes effect on the replicas.',
+    issue: 'findings/mariadb-failed-sync.sh',
+    when: { after: ['disk-error'], printed: ["Error writing file 'binlog'", "Can't sync file './binlog."] },
+  },
+  {
     signature: ['*/crash', '*/recovery', '*/no verdict/recovery', '*/no verdict/could not run'],
     reason:
       'After a power failure, the index of the binary log can name a missing file, and the server never starts again.',
