@@ -81,6 +81,12 @@ export class Operator {
     return this.#inTurn(() => this.#repair(node, context));
   }
 
+  /** Returns whether a replica applies everything that the primary has now, within a moment. */
+  async hasCaughtUp(node: Node, context: SystemContext): Promise<boolean> {
+    const position = await this.#at(this.#primary, context, (query) => this.#tokens.position(query));
+    return await this.#at(node, context, (query) => this.#tokens.hasReached(query, position, ''));
+  }
+
   /**
    * Promotes the next server to primary. Replication is stopped shortly beforehand, so that the new primary misses the
    * latest writes, as it would after a real failure. The former primary then discards its data and copies the new

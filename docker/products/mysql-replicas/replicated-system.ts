@@ -51,7 +51,7 @@ export const replicatedSystem = <Token>({
     packages: () => ['mysql2@3'],
     /**
      * Before `setup`, a server is ready as soon as it responds. Afterwards, it must either be the primary or be
-     * replicating from the primary.
+     * replicating from the primary, and have caught up with it.
      */
     async ready(node, context) {
       const ask = (sql: string) => queryOnce(ADMIN, node, sql, context);
@@ -63,6 +63,9 @@ export const replicatedSystem = <Token>({
             `its ${thread} thread is not replicating: ${String(status[`Last_${thread}_Error`])}`,
           );
       await ask('SELECT 1 FROM test.registers LIMIT 1');
+      // After its disk has been full, a thread waits for a minute although it counts as running.
+      if (!(await operators.get(node)?.hasCaughtUp(node, context)))
+        throw new Error('it is behind the primary');
     },
     async version(node, context) {
       const [row] = await queryOnce(ADMIN, node, 'SELECT version() AS version', context);
