@@ -67,13 +67,17 @@ export const known: readonly KnownProblem[] = [
   },
   {
     // These follow from the loss of the stream, but their descriptions do not quote the error.
-    signature: ['*/no verdict/written keys that were read at the end', 'redelivery/no verdict/redelivery'],
+    signature: [
+      '*/no verdict/written keys that were read at the end',
+      'redelivery/no verdict/redelivery',
+      'watch/no verdict/watches',
+    ],
     reason: 'A stream is synced to disk only every two minutes, so a power failure can destroy it.',
     issue: 'https://jepsen.io/analyses/nats-2.12.1',
     when: {
       options: { sync: ['2m', '10s'] },
       after: POWER_FAILURES,
-      message: ['were not read at the end', 'may still be in the queue'],
+      message: ['were not read at the end', 'may still be in the queue', 'no watcher read keys at the end'],
     },
   },
   {
@@ -122,6 +126,7 @@ export const known: readonly KnownProblem[] = [
     signature: [
       '*/stored data/wrong stored data',
       '*/no verdict/errors that no fault explains',
+      '*/no verdict/recovery',
       '*/progress/a member was left behind under clean failures',
     ],
     reason:
