@@ -10,10 +10,10 @@ export const OF_HASHICORP_RAFT: readonly RegExp[] = [
   /^panic: failed to (save|store|persist)/,
 ];
 
-/** InnoDB aborts if it cannot write or sync a file, and so does MySQL if it cannot write its binary log. */
+/** InnoDB aborts if it cannot open, write or sync a file, and so does MySQL if it cannot write its binary log. */
 export const OF_MYSQL: readonly RegExp[] = [
   ...RESOURCE_FAILURES,
-  /fsync|fdatasync|binlog_error_action|operating system error|os_file|log file/i,
+  /fsync|fdatasync|binlog_error_action|operating system error|os[_0]file|log file/i,
 ];
 
 /** MongoDB ends with a fatal assertion if its storage engine fails. A failed invariant would be a bug. */

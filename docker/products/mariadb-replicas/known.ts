@@ -23,6 +23,12 @@ export const known: readonly KnownProblem[] = [
     when: { after: ['disk-error'], printed: ["Error writing file 'binlog'", "Can't sync file './binlog."] },
   },
   {
+    signature: '*/crash',
+    reason: 'A server can have a segmentation fault after it has failed to allocate memory.',
+    issue: 'docker/products/mariadb-replicas/README.md#known-problems',
+    when: { during: ['out-of-memory'], message: ['SIGSEGV'], printed: ['mariadbd: Out of memory (Needed'] },
+  },
+  {
     signature: ['*/crash', '*/recovery', '*/no verdict/recovery', '*/no verdict/could not run'],
     reason:
       'After a power failure, the index of the binary log can name a missing file, and the server never starts again.',
