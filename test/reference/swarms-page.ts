@@ -120,5 +120,7 @@ A swarm goes on after a violation, because the most frequent problem, such as a 
 ## Tests that run side by side
 
 Light tests, which run at most ${LIGHT_RATE} operations per second, run side by side on \`local\` and \`docker\` as far as the measured use of the processor and the memory allows, and one at a time on an overloaded machine. So do tests of a single server at up to ${defaultRate} operations per second, but each of them reserves one core. Any other test reserves ${HEAVY_PROCESSORS} cores, so it runs alone on a small machine. A test's number is its position in the plan. On a machine with several cores, the light ones among every ${REAL_CYCLE} tests run first, followed by those that run only maintenance commands. Tests 2, 6, 15, 19 and so on end by killing each node in turn (\`--outages\`), if their workload stores data. The tests that a seed plans do not depend on the number of cores.
+
+Tests that run side by side can [overload the machine](verdicts.md#an-overloaded-machine) themselves. If that happened during most of a test's load or after it, and the test has no verdict or saw bad news, the swarm repeats it alone at the end. Only the repetition counts. A test with a new violation is never repeated.
 `;
 }

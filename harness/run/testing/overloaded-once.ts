@@ -12,15 +12,8 @@ const refuse = (): Promise<never> => Promise.reject(new Error('no time to answer
 export default {
   ...example,
   options: { marker: { about: 'a file that the first test creates', default: '' } },
-  async setup(
-    _,
-    {
-      settings: {
-        options: { marker = '' },
-      },
-      time,
-    },
-  ) {
+  async setup(_, { settings, time }) {
+    const { marker = '' } = settings.options;
     isOverloaded = marker !== '' && !existsSync(marker);
     if (!isOverloaded) return;
     writeFileSync(marker, '');
@@ -28,6 +21,7 @@ export default {
   },
   clients: example.clients.map((binding) => ({
     ...binding,
-    open: (connection) => (isOverloaded ? { read: refuse, write: refuse } : binding.open(connection)),
+    open: async (connection) =>
+      isOverloaded ? { read: refuse, write: refuse } : await binding.open(connection),
   })),
 } satisfies System;
