@@ -287,7 +287,7 @@ test('a project with an old client of its own can install it, and is told so whe
 
 test(
   'the first command of `init http` finds its bug in the simulation, with each version of Node',
-  { tags: 'exhaustive', timeout: 600_000 },
+  { timeout: 600_000 },
   () => {
     const { findsBug } = JSON.parse(labrys('init', 'http', '--to', 'simulated', '--json').stdout) as {
       findsBug: string;
