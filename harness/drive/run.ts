@@ -344,13 +344,13 @@ export class RunDriver {
     const loop = await this.#load.close();
     const { recorder } = this.#request;
     // These periods are recorded after a failure too, because they may be its cause.
-    const unrecorded = this.#annotate(() => {
+    const writeError = this.#annotate(() => {
       for (const details of this.#load.busyPeriods)
         recorder.annotate('busy', details.slowdown ? 'the machine was busy' : 'the machine stalled', {
           details,
         });
     });
-    failure ??= unrecorded;
+    failure ??= writeError;
     failure ??= this.#annotate(() => {
       for (const line of this.#load.errors) recorder.annotate('errors', line);
       if (loop.coarse)

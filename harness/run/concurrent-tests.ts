@@ -27,7 +27,7 @@ interface RunningTest {
   /** True if the test has found a violation, and is stopping because of it. */
   isStopping?: boolean;
   /** True if another test has run at the same time. */
-  hadCompany?: boolean;
+  ranBesideOthers?: boolean;
   ended: Promise<void>;
 }
 
@@ -114,8 +114,12 @@ export class ConcurrentTests implements AsyncDisposable {
     return hasRoom(this.#processors, usage, reserves);
   }
 
-  /** Starts a test. `onEnd` learns whether another test ran beside it, and is not called if the test is discarded. */
-  start(request: PartRequest, place: Place, onEnd: (part: FinishedPart, hadCompany: boolean) => void): void {
+  /** Starts a test. `onEnd` is told whether another test ran beside it, and is not called if the test is discarded. */
+  start(
+    request: PartRequest,
+    place: Place,
+    onEnd: (part: FinishedPart, ranBesideOthers: boolean) => void,
+  ): void {
     const isFree = (lane: Child | undefined): boolean => this.#running.every(({ child }) => child !== lane);
     const child =
       this.#runsHere && isFree(undefined)
@@ -125,11 +129,11 @@ export class ConcurrentTests implements AsyncDisposable {
     starting.adopt(performance.now(), (began) => (this.#latestStartMs = performance.now() - began));
     if (child) starting.use(waitingFor('the next test to start'));
     const test: RunningTest = { request, place, child, starting, ended: Promise.resolve() };
-    if (this.#running.push(test) > 1) for (const one of this.#running) one.hadCompany = true;
+    if (this.#running.push(test) > 1) for (const one of this.#running) one.ranBesideOthers = true;
     const observer = { ...this.#observer, update: this.#updateOf(undefined) };
     test.ended = (child ? child.call.runPart(request) : runPart(request, observer, this.#signals))
       .then(
-        (part) => onEnd(part, test.hadCompany === true),
+        (part) => onEnd(part, test.ranBesideOthers === true),
         (error: unknown) => {
           // A child that is interrupted while it is loading exits at once.
           if (!this.#signals.discard.aborted && !(child && this.#signals.stop.aborted)) throw error;

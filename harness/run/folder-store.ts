@@ -151,6 +151,7 @@ export class ResultFiles {
           join(folder, 'junit.xml'),
           junitXml([caseOfRun({ plan: maskedPlan(plan), result }, folder)]),
         );
+      // The code for reports is loaded only now, so that it does not delay the start of a test.
       await (await import('../report/report.ts')).renderRun(folder, read);
     } catch (error) {
       this.#print(`The report could not be written: ${(error as Error).message}`);

@@ -125,8 +125,8 @@ async function runTests(
       initialCopies,
       reported: [...reported],
     };
-    concurrent.start(request, place, (part, hadCompany) => {
-      if (!hadCompany || !part.wasOverloaded || !lacksVerdict(part)) return finished.add(number, part);
+    concurrent.start(request, place, (part, ranBesideOthers) => {
+      if (!ranBesideOthers || !part.wasOverloaded || !lacksVerdict(part)) return finished.add(number, part);
       crowded.push({ number, request, part });
       observer.print(
         `test ${number + 1} of ${tests.length} had no verdict on an overloaded machine, and will be repeated alone`,

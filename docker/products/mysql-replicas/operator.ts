@@ -81,7 +81,7 @@ export class Operator {
     return this.#inTurn(() => this.#repair(node, context));
   }
 
-  /** Returns whether a replica applies everything that the primary has now, within a moment. */
+  /** Returns whether a replica reaches the primary's current position within {@link WAIT_MS}. */
   async hasCaughtUp(node: Node, context: SystemContext): Promise<boolean> {
     const position = await this.#at(this.#primary, context, (query) => this.#tokens.position(query));
     return await this.#at(node, context, (query) => this.#tokens.hasReached(query, position, ''));

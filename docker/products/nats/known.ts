@@ -19,6 +19,11 @@ const REPETITIONS = [
   'watch/watches/repeated event',
 ];
 const POWER_FAILURES = ['power-failure', 'torn-writes', 'lost-names'];
+const DIVERGENCE = {
+  reason:
+    'After a change of leader, the replicas of a stream can diverge, and some of them then lack or repeat messages.',
+  issue: 'docs/results/bugs-found.md#new',
+};
 
 export const known: readonly KnownProblem[] = [
   {
@@ -105,17 +110,13 @@ export const known: readonly KnownProblem[] = [
       'watch/watches/skipped event',
       'set/set-full/duplicated',
     ],
-    reason:
-      'After a change of leader, the replicas of a stream can diverge, and some of them then lack or repeat messages.',
-    issue: 'docs/results/bugs-found.md#new',
+    ...DIVERGENCE,
     when: { versions: ['2.9.10', '2.10.27'], during: ['leader change'] },
   },
   {
     // Such a message may first be read long after the change of leader.
     signature: 'set/set-full/lost',
-    reason:
-      'After a change of leader, the replicas of a stream can diverge, and some of them then lack or repeat messages.',
-    issue: 'docs/results/bugs-found.md#new',
+    ...DIVERGENCE,
     when: {
       versions: ['2.9.10', '2.10.27'],
       after: ['leader change'],
@@ -129,9 +130,7 @@ export const known: readonly KnownProblem[] = [
       '*/no verdict/recovery',
       '*/progress/a member was left behind under clean failures',
     ],
-    reason:
-      'After a change of leader, the replicas of a stream can diverge, and some of them then lack or repeat messages.',
-    issue: 'docs/results/bugs-found.md#new',
+    ...DIVERGENCE,
     when: {
       versions: ['2.9.10', '2.10.27'],
       after: ['leader change'],

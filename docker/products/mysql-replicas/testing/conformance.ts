@@ -10,13 +10,13 @@ import { ADMIN } from '../operator.ts';
 /** Defines the tests for MySQL or MariaDB with asynchronous replication on the given runtime. */
 export function replicasConformance(system: System, runtime: Runtime): void {
   const product = testCluster(system, runtime, { size: 3 });
+  const settings = { options: {}, bug: undefined, runtime: runtime.name };
+  const context = { settings, time: realTime(), signal: new AbortController().signal };
   testSessionTokens(product);
 
   test('a failover loses a write everywhere, and only MariaDB takes its token for reached', async () => {
     const [one, other] = [await product.openClient(sessions, 'n1'), await product.openClient(sessions, 'n2')];
     const [unlucky, later] = [newSession(), newSession()];
-    const settings = { options: {}, bug: undefined, runtime: runtime.name };
-    const context = { settings, time: realTime(), signal: new AbortController().signal };
     const failover = system.admin?.['failover']?.run(product.node('n1'), context);
     let written = 0;
     const writeOn = async (): Promise<void> => {
@@ -37,8 +37,6 @@ export function replicasConformance(system: System, runtime: Runtime): void {
 
   test('a replica that restarts during a failover does not return to the old primary', async () => {
     const replica = product.node('n3');
-    const settings = { options: {}, bug: undefined, runtime: runtime.name };
-    const context = { settings, time: realTime(), signal: new AbortController().signal };
     const status = () => queryOnce(ADMIN, replica, 'SHOW REPLICA STATUS', context);
     // The operator pauses after it has stopped the replicas, so that the old primary gets ahead of them.
     const sleep = async (): Promise<void> => {
