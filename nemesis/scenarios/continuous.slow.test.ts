@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { prepare } from '../../harness/plan/prepare.ts';
 import { runTest } from '../../harness/run/run-test.ts';
+import type { System } from '../../harness/system.ts';
 import type { TestOptions } from '../../harness/plan/test-options.ts';
 
 async function runs(nemesis: string, system: string, options: TestOptions = {}) {
@@ -74,7 +75,7 @@ test('the key of a write of unknown outcome is read at once, first at its node a
   expect(count).toBeGreaterThan(20);
 });
 
-test.each([
+const KEEPING_A_MAJORITY = [
   'ambush',
   'brief-leaders',
   'cascade',
@@ -86,16 +87,42 @@ test.each([
   'recovery-drill',
   'shifting-leaders',
   'shifting-majorities',
-])('with --quorum never, %s takes at most one of three nodes down', async (nemesis) => {
-  for (const { steps } of await runs(nemesis, 'raft', { quorum: 'never' })) {
-    expect(steps).not.toEqual([]);
-    const down = new Set<string>();
-    // We ignore the replacement of a removed member, because it happens within a single step.
-    for (const { what, nodes = [] } of steps.filter((step) => !step.what.includes(' as a new '))) {
-      for (const node of nodes)
-        if (/^(kill|pause) /.test(what)) down.add(node);
-        else if (/^(restart|resume) /.test(what)) down.delete(node);
-      expect(down.size).toBeLessThanOrEqual(1);
+];
+
+test.each(KEEPING_A_MAJORITY)(
+  'with --quorum never, %s takes at most one of three nodes down',
+  async (nemesis) => {
+    for (const { steps } of await runs(nemesis, 'raft', { quorum: 'never' })) {
+      expect(steps).not.toEqual([]);
+      const down = new Set<string>();
+      // We ignore the replacement of a removed member, because it happens within a single step.
+      for (const { what, nodes = [] } of steps.filter((step) => !step.what.includes(' as a new '))) {
+        for (const node of nodes)
+          if (/^(kill|pause) /.test(what)) down.add(node);
+          else if (/^(restart|resume) /.test(what)) down.delete(node);
+        expect(down.size).toBeLessThanOrEqual(1);
+      }
     }
-  }
-});
+  },
+);
+
+test.each(KEEPING_A_MAJORITY)(
+  'if the system needs a majority, %s lets a node rejoin before it takes away another',
+  async (nemesis) => {
+    const readyMs = 400;
+    const options = { runtime: 'sim', nemesis, time: 20_000, rate: 30, quorum: 'never', seed: 1 } as const;
+    const prepared = await prepare('raft', options);
+    const ready: System['ready'] = async (node, context) => {
+      await context.time.sleep(readyMs);
+      return prepared.system.ready(node, context);
+    };
+    const run = await runTest({ ...prepared, system: { ...prepared.system, needs: 'majority', ready } });
+    const steps = run.annotations.filter(({ name }) => name === 'step');
+    expect(steps).not.toEqual([]);
+    let returnedAt = -Infinity;
+    for (const { what, time } of steps)
+      if (/^(unblock|resume) /.test(what)) returnedAt = time;
+      else if (/^(kill|pause|cut|hold) /.test(what) && !what.includes(' as a new '))
+        expect(time - returnedAt, what).toBeGreaterThanOrEqual(readyMs * 1e6);
+  },
+);

@@ -105,7 +105,7 @@ export interface NemesisRequest {
   /** See {@link DriveRequest.namedVariants}. */
   readonly namedVariants?: readonly string[];
   readonly cluster: Cluster;
-  readonly system: Pick<System, 'serves'>;
+  readonly system: Pick<System, 'serves' | 'needs'>;
   readonly time: Time;
   readonly recorder: Recorder;
   readonly journal: HealJournal;
@@ -473,10 +473,9 @@ export class Nemesis implements FaultKnowledge {
   }
 
   /**
-   * Returns one of the fault's nodes that is down, if there is one. A node whose state is unknown, for example because
-   * its machine was lost, does not count.
+   * Returns a node of the fault that has exited instead of starting. Labrys may already be starting it once more. A node
+   * whose state is unknown, for example because its machine was lost, does not count.
    */
-  /** Returns a node of the fault that has exited instead of starting. Labrys may already be starting it once more. */
   async #exitedNode({ injection, restartedNode }: InjectedFault): Promise<Node | undefined> {
     for (const node of this.#request.cluster.nodes)
       if (injection.nodes.includes(node.name) && (await node.state().catch(() => undefined)) === 'dead')
@@ -838,6 +837,10 @@ export class Nemesis implements FaultKnowledge {
       scenario: {
         ...scenario,
         progress: this.#request.progress,
+        haveRejoined:
+          quorum === 'never' && system.needs === 'majority'
+            ? (nodes) => this.#returning.areReady(nodes, signal)
+            : undefined,
         async next(kind, ms, at) {
           return (await eventsOf(at).next(kind, ms, random, signal))?.node;
         },

@@ -54,6 +54,11 @@ export class ReturningNodes {
     if (!this.#watched.has(node.name)) void this.#watch(node, signal);
   }
 
+  /** Repairs and checks each of the nodes once, and resolves with whether all of them are ready. */
+  async areReady(nodes: readonly Node[], signal: AbortSignal): Promise<boolean> {
+    return (await Promise.all(nodes.map((node) => this.#isReady(node, signal)))).every(Boolean);
+  }
+
   async #watch(node: Node, signal: AbortSignal): Promise<void> {
     const { time } = this.#readiness;
     const { name } = node;

@@ -2,6 +2,7 @@ import { CLIENTS, type Link, type Node } from '../../../harness/runtime.ts';
 import { drawLateMessages, type LateKinds } from '../late-messages.ts';
 import { percent } from '../link-measurement.ts';
 import type { ScenarioCluster, Undo } from '../scenario-cluster.ts';
+import { untilRejoined } from './quorums.ts';
 import { markAffected, type ScenarioState } from './state.ts';
 import { sleep } from './waiting.ts';
 
@@ -18,6 +19,8 @@ type LinkSteps = Pick<
 /** Returns the steps that block or delay messages between nodes. */
 export function linkSteps(state: ScenarioState): LinkSteps {
   const { context } = state;
+  const blockWhenSafe: typeof block = (...args) =>
+    untilRejoined(state)?.then(() => block(...args)) ?? block(...args);
   return {
     cut(links) {
       const ends = context.nodes.filter(({ name }) =>
@@ -26,10 +29,12 @@ export function linkSteps(state: ScenarioState): LinkSteps {
       // As with a partition, a node counts as affected if it is cut off from several other nodes. If only one link is
       // cut, neither of its two nodes counts as affected.
       if (ends.length === 1) markAffected(state, ends);
-      return block(state, 'cut', links, (some) => context.cut(some));
+      return blockWhenSafe(state, 'cut', links, (some) => context.cut(some));
     },
     hold: (links) =>
-      block(state, 'hold', links, (some) => context.shape(some.map((link) => ({ ...link, hold: true })))),
+      blockWhenSafe(state, 'hold', links, (some) =>
+        context.shape(some.map((link) => ({ ...link, hold: true }))),
+      ),
     loseReplies: (links, share) => loseReplies(state, links, share),
     delay: (links, ms) => delay(state, links, ms),
     delayMessages: (which) => delayMessages(state, which),
@@ -56,6 +61,7 @@ async function block(
     isUnblocked = true;
     await undo();
     effects.delete(unblock);
+    state.returns.count++;
     context.note(`unblock ${names}`, ends);
   };
   effects.set(unblock, unblock, {

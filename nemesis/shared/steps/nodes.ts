@@ -2,6 +2,7 @@ import type { Node, NodeState } from '../../../harness/runtime.ts';
 import { evidenceOfState } from '../evidence.ts';
 import { losePower } from '../power-loss.ts';
 import type { Crash, ScenarioCluster } from '../scenario-cluster.ts';
+import { untilRejoined } from './quorums.ts';
 import { actOn, markAffected, noteStep, type ScenarioState } from './state.ts';
 
 /**
@@ -112,6 +113,8 @@ async function takeDown(
   { verb, actsAs = verb, leaves, apply, undo }: Stop,
 ): Promise<void> {
   if (nodes.length === 0) return;
+  const rejoining = untilRejoined(state);
+  if (rejoining) await rejoining;
   const { context, down, effects, observations } = state;
   let applying: Promise<void> | undefined;
   for (const node of nodes) {
@@ -125,6 +128,7 @@ async function takeDown(
         throw error;
       });
       down.delete(node);
+      state.returns.count++;
     };
     effects.set(node, () => (undoing ??= undoOnce()), { how: 'down', node });
   }

@@ -48,6 +48,8 @@ export async function openScenarioCluster(
     affected: new Set(),
     down: new Set(),
     unblocks: [],
+    // The previous fault may have ended just now.
+    returns: { count: 1, checked: 0 },
   };
   const ofNodes = nodeSteps(state);
   const members = new RemovedMembers(state);

@@ -4,6 +4,10 @@ import { CLIENTS, type Link, type Node, type NodeState } from '../../../harness/
 import type { ScenarioCluster } from '../scenario-cluster.ts';
 import { noteStep, type ScenarioState } from './state.ts';
 import type { Impairment } from './undo-stack.ts';
+import { sleep, until } from './waiting.ts';
+
+/** How long a scenario waits for nodes to rejoin their cluster, and how often it checks them. */
+const REJOIN = { withinMs: 20_000, pollMs: 200 } as const;
 
 /** Returns the steps that make a quorum healthy, and that check what it does while the other faults remain. */
 export function quorumSteps(
@@ -21,6 +25,27 @@ export function quorumSteps(
     },
     checkGrowth: async () => progress?.checkGrowth(),
   };
+}
+
+/**
+ * Returns a promise that resolves when another node may be taken down or cut off, or `undefined` if that is allowed now.
+ * A cluster that expels its absent members needs some time to admit them again. If it cannot survive the loss of its
+ * majority, all nodes that no step is keeping away must be ready first. The promise rejects with `ScenarioAborted` if
+ * they do not become ready.
+ */
+export function untilRejoined(state: ScenarioState): Promise<unknown> | undefined {
+  const { context, returns } = state;
+  const { haveRejoined } = context.scenario;
+  if (haveRejoined === undefined || returns.checked === returns.count) return undefined;
+  const look = async (): Promise<true | undefined> => {
+    const { count } = returns;
+    if (await haveRejoined(largestHealthyGroup(context.nodes, await conditionOf(state))))
+      returns.checked = count;
+    else await sleep(state, REJOIN.pollMs);
+    // Another node may have returned during the check.
+    return returns.checked === returns.count || undefined;
+  };
+  return until(state, 'the return of all connected nodes to their cluster', look, REJOIN.withinMs);
 }
 
 /** Implements {@link ScenarioCluster.heal}. */
@@ -58,10 +83,7 @@ async function freeze(state: ScenarioState, wanted: readonly Node[] | undefined)
   const order = random.shuffle(nodes);
   let core = wanted;
   if (core === undefined) {
-    const before = await conditionOf(state);
-    const [largest = []] = order
-      .map((node) => healthyGroup([node, ...order], before))
-      .toSorted((a, b) => b.length - a.length);
+    const largest = largestHealthyGroup(order, await conditionOf(state));
     core = [...new Set([...largest, ...order])].slice(0, Math.max(largest.length, majorityOf(nodes.length)));
   }
   await heal(state, core);
@@ -97,6 +119,12 @@ function stateOfLink(from: Node, to: Node, { impairments }: Condition): 'blocked
     impairments.some((one) => one.how === how && one.links.some(isIt)),
   );
 }
+
+/** Returns the largest {@link healthyGroup} that begins with one of the candidates. */
+const largestHealthyGroup = (candidates: readonly Node[], condition: Condition): readonly Node[] =>
+  candidates
+    .map((node) => healthyGroup([node, ...candidates], condition))
+    .toSorted((a, b) => b.length - a.length)[0] ?? [];
 
 /**
  * Returns a group of healthy nodes whose links to each other work in both directions, and to which none of the other

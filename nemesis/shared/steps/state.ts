@@ -25,6 +25,8 @@ export interface ScenarioState {
   slowUntil?: number;
   /** True while a quorum is being made healthy, which must work without the links and the nodes that stay down. */
   keepsFaults?: boolean;
+  /** How often nodes have been brought back or reconnected, and after how many of these times they were seen to be ready. */
+  readonly returns: { count: number; checked: number };
 }
 
 /**
