@@ -1,5 +1,10 @@
 import { AFTERMATH_NS } from 'knossos-js/authoring';
-import { annotationsNamed, type Annotation } from '../record/annotations.ts';
+import {
+  annotationsNamed,
+  phaseAnnotation,
+  type Annotation,
+  type AnnotationNamed,
+} from '../record/annotations.ts';
 import { mainPhase } from '../record/main-phase.ts';
 import { punctuateForeign } from '../support/foreign-sentence.ts';
 import type { Result } from '../record/result.ts';
@@ -10,6 +15,8 @@ import { count } from './operation-phrases.ts';
 export const OVERLOADED = 8;
 /** A machine that is this much slower changes no verdict, but is the likely cause if a run ends without one. */
 const SUSPECT = 4;
+/** A slow machine is the likely cause of a failure to recover if it was slow for this fraction of the healing phase. */
+const SLOW_HEALING = 0.25;
 /** On an overloaded machine, a pass requires this fraction of the requested rate. */
 const LEAST_RATE = 0.25;
 
@@ -37,15 +44,27 @@ export function overloadIn(
     .filter(({ slowdown = 1, until }) => slowdown >= least && until >= since);
   if (periods.length === 0) return undefined;
   const { from = 0, to = Infinity } = mainPhase(annotations) ?? {};
-  const duringLoad = periods.reduce(
-    (sum, period) => sum + Math.max(0, Math.min(to, period.until) - Math.max(from, period.since)),
-    0,
-  );
   return {
     slowdown: periods.reduce((most, { slowdown = 1 }) => Math.max(most, slowdown), 1),
     ns: periods.reduce((sum, period) => sum + period.until - Math.max(since, period.since), 0),
-    lastedMostOfLoad: duringLoad > (to - from) / 2,
+    lastedMostOfLoad: timeWithin(periods, from, to) > (to - from) / 2,
   };
+}
+
+type Period = Pick<AnnotationNamed<'busy'>['details'], 'since' | 'until'>;
+
+/** Returns how much of these disjoint periods lies between two times. */
+const timeWithin = (periods: readonly Period[], from: number, to: number): number =>
+  periods.reduce(
+    (sum, { since, until }) => sum + Math.max(0, Math.min(to, until) - Math.max(from, since)),
+    0,
+  );
+
+/** Returns the fraction of the healing phase that lies within these periods, or 0 if there was no such phase. */
+function shareOfHealing(periods: readonly Period[], annotations: readonly Annotation[]): number {
+  const from = phaseAnnotation(annotations, 'healing')?.time ?? Infinity;
+  const to = (phaseAnnotation(annotations, 'final') ?? annotations.at(-1))?.time ?? 0;
+  return to > from ? timeWithin(periods, from, to) / (to - from) : 0;
 }
 
 const OVERLOAD_WORDS = 'the machine was overloaded';
@@ -57,6 +76,7 @@ export const describeOverload = ({ slowdown }: Overload): string =>
 /**
  * Adds to the summary of a run that the machine was overloaded, if that is the likely cause of its result. It is if the
  * machine was slow for most of the load, or shortly before a crash, an unexplained error or another failure.
+ * It also is if the system has not recovered, and the machine was slow for a large part of the time that it had for that.
  *
  * @param times the times of those crashes and errors, in nanoseconds
  */
@@ -64,17 +84,22 @@ export function withOverload<Summary extends Pick<Result, 'sentence' | 'statemen
   summary: Summary,
   annotations: readonly Annotation[],
   times: readonly number[],
+  hasRecovered: boolean,
 ): Summary {
   const { sentence, statement, reason } = summary;
   const overload = overloadIn(annotations, -Infinity, SUSPECT);
   if (overload === undefined) return summary;
   const failures = annotationsNamed(annotations, 'failed', 'violation').map(({ time }) => time);
-  const slow = annotationsNamed(annotations, 'busy').filter(
-    ({ details }) => (details.slowdown ?? 1) >= SUSPECT,
-  );
+  const slow = annotationsNamed(annotations, 'busy')
+    .map(({ details }) => details)
+    .filter(({ slowdown = 1 }) => slowdown >= SUSPECT);
   const isClose = (time: number): boolean =>
-    slow.some(({ details }) => details.since <= time && time <= details.until + AFTERMATH_NS);
-  if (!overload.lastedMostOfLoad && ![...times, ...failures].some(isClose)) return summary;
+    slow.some(({ since, until }) => since <= time && time <= until + AFTERMATH_NS);
+  const isLikely =
+    overload.lastedMostOfLoad ||
+    [...times, ...failures].some(isClose) ||
+    (!hasRecovered && shareOfHealing(slow, annotations) > SLOW_HEALING);
+  if (!isLikely) return summary;
   const addition = ` This may be because ${describeOverload(overload)}.`;
   const isNamed = (text: string): boolean => text.includes(OVERLOAD_WORDS);
   return {

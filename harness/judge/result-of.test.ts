@@ -122,6 +122,24 @@ test.each([
   expect([verdict, sentence.includes('machine was overloaded')]).toEqual(['violation', isNamed]);
 });
 
+test.each([
+  ['for much of the healing', 'recovery', 60, true],
+  ['only briefly', 'recovery', 32, false],
+  ['while it recovered in time', 'reports', 60, false],
+])('a check without a result names the overload if the machine was slow %s', (_, check, until, isNamed) => {
+  const { verdict, sentence } = judged({
+    annotations: [
+      [0, 'phase', 'main'],
+      [30, 'phase', 'healing'],
+      [90, 'checked', check, { details: { reason: 'the system did not become steady' } }],
+      [90, 'phase', 'final'],
+      [91, 'busy', '', { details: { since: 30e9, until: until * 1e9, slowdown: 8 } }],
+      [91, 'phase', 'end'],
+    ],
+  });
+  expect([verdict, sentence.includes('machine was overloaded')]).toEqual(['undecided', isNamed]);
+});
+
 test.for([true, false])(
   'an overload may explain an outage, but not a surprise (surprise: %s)',
   (isSurprise) => {

@@ -101,6 +101,7 @@ export function resultOf(judged: ResultInput): Result {
     verdict !== 'pass' &&
     !required.some(({ cases }) => cases?.some(({ surprise }) => surprise)) &&
     verdicts.every(({ valid, checker }) => valid !== false || [RECOVERY, PROGRESS].includes(checker));
+  const hasRecovered = verdicts.every(({ valid, checker }) => checker !== RECOVERY || valid === true);
   const failureTimes = required.flatMap(({ enough, cases = [] }) =>
     enough ? [] : cases.map(({ to }) => to),
   );
@@ -116,7 +117,9 @@ export function resultOf(judged: ResultInput): Result {
         'Not yet confirmed: the programs ran in threads that earlier tests had used. This ' +
         'result counts only if a run in fresh threads produces the same history.',
     }),
-    ...(dependsOnSpeed ? withOverload(summary, judged.events.annotations, failureTimes) : summary),
+    ...(dependsOnSpeed
+      ? withOverload(summary, judged.events.annotations, failureTimes, hasRecovered)
+      : summary),
     ...(verdict === 'undecided' && hasBadNews && { hasBadNews }),
     ...(verdict !== 'pass' && {
       symptoms: symptomsOf(
