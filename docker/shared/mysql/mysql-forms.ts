@@ -57,6 +57,9 @@ const valuesOf = (table: WorkloadTable): string =>
     .join(', ');
 const rowOf = (table: WorkloadTable): string => `${intoOf(table)} VALUES (${valuesOf(table)})`;
 
+const takesLocks = (sql: string): boolean =>
+  !sql.startsWith('SELECT ') || / (FOR UPDATE|IN SHARE MODE)$/.test(sql);
+
 const ONE_ROW = 'JOIN (SELECT 1 AS one) AS given';
 
 export function mysqlDialect({ settings }: Connection): SqlDialect {
@@ -96,9 +99,13 @@ export function mysqlDialect({ settings }: Connection): SqlDialect {
   }
 
   return {
-    conditions: ({ key }) => ({
-      'in-list': `${key} IN ('absent', $1, 'unused')`,
-      'key-range': `${key} >= $1 AND ${key} < CONCAT($1, '0') AND LENGTH(${key}) = LENGTH($1)`,
+    conditions: ({ key }, sql) => ({
+      // These conditions may use an index that includes the value. At read committed, a statement that takes locks can
+      // then miss a row whose value is changing.
+      ...((isolation !== 'read-committed' || !takesLocks(sql)) && {
+        'in-list': `${key} IN ('absent', $1, 'unused')`,
+        'key-range': `${key} >= $1 AND ${key} < CONCAT($1, '0') AND LENGTH(${key}) = LENGTH($1)`,
+      }),
       ...Object.fromEntries(
         Object.entries(GENERATED_COLUMNS).map(([name, { column, of }]) => [
           name,

@@ -70,8 +70,8 @@ export interface FormContext {
 
 /** The forms that are specific to a product, for one client. */
 export interface SqlDialect {
-  /** Returns the conditions that select the rows with the key `$1`, apart from the plain comparison. */
-  conditions(table: WorkloadTable): Forms<string>;
+  /** Returns the conditions with which the statement `sql` may select the rows with the key `$1`, apart from the plain comparison. */
+  conditions(table: WorkloadTable, sql: string): Forms<string>;
   /** Returns the forms of a select, an insert or an upsert. */
   statements(access: Access, context: FormContext): Forms<Statement>;
   /** Returns the forms of an update, which makes the assignment `set`, or of a deletion if there is none. */
@@ -218,7 +218,7 @@ export class StatementRunner {
     return (text, values = []) => {
       const { sql, used } = renumbered(
         text.replaceAll('{key}', () =>
-          form({ plain: `${table.key} = $1`, ...this.#dialect?.conditions(table) }),
+          form({ plain: `${table.key} = $1`, ...this.#dialect?.conditions(table, text) }),
         ),
       );
       return query(
