@@ -10,6 +10,13 @@ export const known: readonly KnownProblem[] = [
     when: { after: ['power-failure', 'torn-writes', 'lost-names'], message: ['case_clause,{ok,[]}'] },
   },
   {
+    signature: EXITS,
+    reason:
+      'A new node does not sync the names of its files. If it loses them, it forms a cluster of its own, and the others fail to start.',
+    issue: 'docker/products/rabbitmq/README.md#known-problems',
+    when: { options: { installation: ['fresh'] }, after: ['lost-names'], message: ['inconsistent_cluster'] },
+  },
+  {
     signature: lostWritesIn('queue'),
     reason:
       'A node does not sync the directory of its write-ahead log, so a power failure can lose confirmed messages.',

@@ -53,6 +53,14 @@ export default defineSystem({
       default: 'yes',
       choices: ['yes', 'no'],
     },
+    installation: {
+      about:
+        'with synced, the files of a new cluster are on disk before the load begins; with fresh, a power failure can destroy them',
+      default: 'fresh',
+      choices: ['fresh', 'synced'],
+      // The known losses of a fresh installation would end most tests that have power failures, and hide other bugs.
+      variations: ['synced'],
+    },
     version: versions.option,
   },
   packages: () => ['amqplib@2'],
@@ -135,6 +143,10 @@ export default defineSystem({
       }
     }
     await time.sleep(REGISTRATION_MS, signal);
+    if (settings.options['installation'] === 'synced')
+      await Promise.all(
+        nodes.map(async (node) => node.exec?.(['find', '.', '-exec', 'sync', '{}', '+'], signal)),
+      );
   },
   clients: [
     clientsOn(({ node, settings }) => new Queues(node.address('amqp'), settings))(queue, (queues) => ({
