@@ -19,6 +19,9 @@ export const known: readonly KnownProblem[] = [
     reason: 'A server aborts on purpose if its state transfer fails.',
     issue: 'docker/products/galera/README.md',
     when: {
+      // A deliberate abort ends with the first text, and a failed assertion with a stack trace. The second text means that
+      // the start script has restarted the server, which it does only if the server has lost its donor.
+      message: ['WSREP: mariadbd: Terminated.', 'a process or thread of'],
       printed: [
         'State transfer cannot be completed, need to abort',
         'Will never receive state. Need to abort',

@@ -147,7 +147,8 @@ export const known: readonly KnownProblem[] = [
   {
     signature: [...LOSSES, 'log/log/inconsistent offset', 'log/no verdict/convergence'],
     ...REPLAYED_PURGE,
-    when: { versions: ['2.9.10'], after: ['admin', 'admin-crash'] },
+    // A server prints this when it restarts with a stream on its disk.
+    when: { versions: ['2.9.10'], after: ['admin', 'admin-crash'], printed: ['messages for stream'] },
   },
   {
     signature: 'watch/watches/repeated event',

@@ -3,6 +3,12 @@ import { NO_RECOVERY } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
+    signature: ['predicates/*/phantom', 'predicates without faults/*/phantom'],
+    reason: 'Serializable transactions that search a GiST index can miss each other’s inserts.',
+    issue: 'findings/postgresql-gist-write-skew.sh',
+    when: { options: { isolation: ['serializable'] }, forms: ['by-gist', 'by-r-tree'] },
+  },
+  {
     signature: '*/crash',
     reason:
       'A backend can crash with a segmentation fault after the server has failed to extend its shared memory.',
@@ -14,6 +20,10 @@ export const known: readonly KnownProblem[] = [
     reason:
       'A long value that is committed during REINDEX CONCURRENTLY can be missing from the new index of the TOAST table.',
     issue: 'findings/postgresql-reindex-loses-long-values.sh',
-    when: { options: { padding: ['2000'] }, message: ['missing chunk number 0 for toast value'] },
+    when: {
+      options: { padding: ['2000'] },
+      after: ['admin', 'admin-crash'],
+      message: ['missing chunk number 0 for toast value'],
+    },
   },
 ];
