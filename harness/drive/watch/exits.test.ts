@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { readHistory } from '../../judge/read-history.ts';
 import { annotationsNamed } from '../../record/annotations.ts';
 import { memoryRecorder } from '../../record/recorder.ts';
-import type { ExitStatus, Node, SignaledProcess } from '../../runtime.ts';
+import type { ExitStatus, Node, NodeGroup, SignaledProcess } from '../../runtime.ts';
 import type { System } from '../../system.ts';
 import { traitsOf } from '../../traits.ts';
 import type { Excuse } from './excuses.ts';
@@ -88,6 +88,24 @@ test.each([true, false])(
       await node.start();
     });
     expect(found).toEqual(['stop']);
+  },
+);
+
+test.each([
+  [137, true, []],
+  [1, true, []],
+  ['SIGSEGV', true, ['SIGSEGV']],
+  [1, false, ['exit code 1']],
+] as const)(
+  'a parent that ends with %s under the OOM killer (which killed a child: %s)',
+  async (how, hasKilled, expected) => {
+    const triggerOomKill = async (): Promise<string> => {
+      end(how);
+      if (!hasKilled) throw new Error('its control group did not record an OOM kill');
+      return 'killed';
+    };
+    const { node, end, outcome } = watched({}, { group: { triggerOomKill } as NodeGroup });
+    expect(await outcome(() => node.group?.triggerOomKill().catch(() => {}))).toEqual(expected);
   },
 );
 

@@ -83,7 +83,7 @@ interface Life {
 class Watch {
   readonly node: Node;
   /** The runtime's own methods, which {@link NodeExits} replaces in the node. */
-  readonly own: Pick<Node, 'kill' | 'start' | 'stop' | 'install' | 'takeRestart'>;
+  readonly own: Pick<Node, 'kill' | 'start' | 'stop' | 'install' | 'takeRestart' | 'group'>;
   readonly output: CrashOutput;
   life: Life = { since: -Infinity, readyAt: -Infinity };
   /** Whether the node is being removed or added. A node may then exit on purpose. */
@@ -107,6 +107,7 @@ class Watch {
       ...(node.stop && { stop: node.stop.bind(node) }),
       ...(node.install && { install: node.install }),
       ...(node.takeRestart && { takeRestart: node.takeRestart.bind(node) }),
+      ...(node.group && { group: node.group }),
     };
     this.output = new CrashOutput(node);
   }
@@ -218,7 +219,7 @@ export class NodeExits implements Disposable {
         });
     };
     const send = (how: Life['sent']): void => void (watch.life.sent ??= how);
-    const { stop, install, takeRestart } = own;
+    const { stop, install, takeRestart, group } = own;
     return {
       // If the node had already crashed, a power failure would destroy its core dump, so that is read at once.
       kill: () => (send('kill'), node.signaled ? own.kill().then(examine) : own.kill()),
@@ -233,6 +234,23 @@ export class NodeExits implements Disposable {
       // Any exit code is a valid response to SIGTERM, so an exit that has already happened must be examined first.
       ...(stop && {
         stop: (ms) => examine().then(() => (send('stop'), stop(ms))),
+      }),
+      // The kernel kills the processes one at a time, so a parent may exit in any way after it has lost its child.
+      ...(group && {
+        group: {
+          ...group,
+          async triggerOomKill() {
+            await examine();
+            const { life } = watch;
+            const { sent } = life;
+            send('stop');
+            return await group.triggerOomKill().catch((error: unknown) => {
+              // The kernel has killed nothing, so an exit is the node's own.
+              Object.assign(life, { sent });
+              throw error;
+            });
+          },
+        },
       }),
       ...(install && {
         install: (release) => examine().then(() => install((watch.installed = release))),
