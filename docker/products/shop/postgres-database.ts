@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import type { Database, Rows, Table } from '../../protocols/order-services/database.ts';
 import { connectTo } from '../postgresql/connection.ts';
 import type { Query, Session } from '../../shared/sql/sql-session.ts';
@@ -8,6 +9,9 @@ import type { Query, Session } from '../../shared/sql/sql-session.ts';
  */
 const SCHEMA = `CREATE TABLE IF NOT EXISTS rows (
   service text, name text, id text, value jsonb NOT NULL, created bigserial, PRIMARY KEY (service, name, id))`;
+/** Ends the sessions of the service `$1` that belong to another process than this session does, and returns one row for each. */
+const END_PREDECESSORS = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+  WHERE split_part(application_name, ' ', 1) = $1 AND application_name <> current_setting('application_name')`;
 const RETRY_MS = 100;
 const SESSIONS = 8;
 /** The timeout for one attempt at a transaction. */
@@ -30,12 +34,15 @@ export class PostgresDatabase implements Database {
   readonly #service: string;
   /** A pool of database sessions, called lanes. Each lane runs one transaction at a time. */
   readonly #lanes = Array.from({ length: SESSIONS }, (): Lane => ({ last: Promise.resolve() }));
+  /** The name of this process's sessions. */
+  readonly #name: string;
   #next = 0;
 
   /** @param address the address of the PostgreSQL server, as `host:port` */
   constructor(address: string, service: string) {
     this.#address = address;
     this.#service = service;
+    this.#name = `${service} ${randomUUID()}`;
   }
 
   transaction<T>(act: (rows: Rows) => Promise<T>): Promise<T> {
@@ -83,18 +90,34 @@ export class PostgresDatabase implements Database {
     return result;
   }
 
+  /**
+   * Opens a session, and waits until the sessions of the service's previous process have ended. One of them may still be
+   * committing an order, which this process would otherwise miss when it looks for unfinished work.
+   */
+  async #connect(signal: AbortSignal): Promise<Session> {
+    const session = await connectTo(this.#address, 'repeatable read', signal);
+    try {
+      await session.query("SELECT set_config('application_name', $1, false)", [this.#name], signal);
+      while ((await session.query(END_PREDECESSORS, [this.#service], signal)).length > 0) await pause();
+      await session.query(SCHEMA, [], signal);
+      return session;
+    } catch (error) {
+      session.close();
+      throw error;
+    }
+  }
+
   async #repeatIn<T>(lane: Lane, act: Act<T>): Promise<T> {
     for (;;) {
       const signal = AbortSignal.timeout(TRANSACTION_MS);
       try {
-        if (lane.session?.closed !== false) {
-          lane.session = await connectTo(this.#address, 'repeatable read', signal);
-          await lane.session.query(SCHEMA, [], signal);
-        }
+        if (lane.session?.closed !== false) lane.session = await this.#connect(signal);
         return await act(lane.session, signal);
       } catch {
-        await new Promise((wake) => setTimeout(wake, RETRY_MS));
+        await pause();
       }
     }
   }
 }
+
+const pause = (): Promise<void> => new Promise((wake) => setTimeout(wake, RETRY_MS));
