@@ -1,6 +1,6 @@
 import { type IncomingMessage, request } from 'node:http';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { type Call, NotApplied, onLines, type Time } from 'labrys';
+import { type Call, NotApplied, onLines, type Settings, type Time } from 'labrys';
 import type { WatchEvent } from 'labrys/workloads/watch';
 import {
   Arrivals,
@@ -9,7 +9,7 @@ import {
   PositionGone,
   watchClientOn,
 } from '../../shared/clients/watch-client.ts';
-import { connectTo, decode, encode } from './api.ts';
+import { connectTo, decode, encode, requestOnce } from './api.ts';
 
 const PREFIX = 'watch/';
 /** The range of all watched keys. In ASCII, `0` follows `/`, so the range covers exactly the keys with the prefix. */
@@ -24,6 +24,13 @@ const OTHER_VALUE = encode('.'.repeat(300));
 const COMPANIONS = 3;
 /** The same for the form `many-watches`. This is more than the number of responses that etcd buffers for a connection. */
 const CROWD = 200;
+/**
+ * How long a watcher waits for its compaction before it resumes anyway, and how long the request may take. With a small
+ * `compaction-batch` and much ballast, one compaction takes seconds.
+ */
+const TRIM_MS = { watcher: 1000, request: 10_000 };
+/** The settings of the tests in which a compaction is in progress. etcd would queue any further ones, and fall behind for good. */
+const compacting = new WeakSet<Settings>();
 
 /** Leaves out the keys that the workload does not know. */
 const eventsOf = (entries: readonly Entry[]): WatchEvent[] =>
@@ -62,7 +69,7 @@ const eventOf = ({ key, value }: Entry): WatchEvent => [
  * The client for the `watch` workload, which opens a single watch on a key prefix. A watcher tracks its position in the
  * event stream by the revision of the last event that it received.
  */
-export const watchClient = watchClientOn<number>(({ node, time }) => {
+export const watchClient = watchClientOn<number>(({ node, time, settings }) => {
   const address = node.address('client');
   const api = connectTo(address);
   /** Sends a change, possibly in the middle of a transaction, whose events must all arrive together. */
@@ -110,11 +117,20 @@ export const watchClient = watchClientOn<number>(({ node, time }) => {
      * at `revision + 1`. With `physical`, etcd responds only after it has deleted the old revisions.
      */
     async trim(revision, signal) {
-      await api
-        .request('kv/compaction', { revision: revision + 1, physical: true }, signal)
-        .catch((error: Error) => {
-          if (!/has been compacted|is a future revision/.test(error.message)) throw error;
-        });
+      if (compacting.has(settings)) return;
+      const compact = async (): Promise<void> => {
+        compacting.add(settings);
+        try {
+          // The client's own connection must stay free for its next operation.
+          const body = { revision: revision + 1, physical: true };
+          await requestOnce(node, { settings, time, signal }, 'kv/compaction', body, TRIM_MS.request);
+        } catch (error) {
+          if (!/has been compacted|is a future revision/.test((error as Error).message)) throw error;
+        } finally {
+          compacting.delete(settings);
+        }
+      };
+      await Promise.race([compact(), time.sleep(TRIM_MS.watcher, signal)]);
     },
     close: () => api.close(),
   };
