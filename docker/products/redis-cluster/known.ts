@@ -1,0 +1,18 @@
+import type { KnownProblem } from 'labrys';
+import { EXITS } from '../../shared/signatures.ts';
+import { failoverProblems } from '../redis/known.ts';
+
+export const known: readonly KnownProblem[] = [
+  ...failoverProblems,
+  {
+    signature: EXITS,
+    reason:
+      'A node overwrites nodes.conf in place, so a power failure can leave a file that it refuses to read.',
+    issue: 'https://github.com/redis/redis/pull/10924',
+    when: {
+      versions: ['7.0'],
+      after: ['power-failure', 'torn-writes', 'lost-names'],
+      message: ['corrupted cluster config file'],
+    },
+  },
+];
