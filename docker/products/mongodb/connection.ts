@@ -396,6 +396,8 @@ export class ReplicaSet {
     try {
       return await untilAborted(signal, close, () => act(client));
     } catch (cause) {
+      // The library may be about to send the command, so the number of commands proves nothing.
+      if (signal.aborted) throw cause;
       // Discard the client, because a client whose first connection has failed rejects all later commands.
       if ((cause as Error).name === 'MongoServerSelectionError') close();
       // Remove the connection's number from the library's message, so that errors of the same kind have the same

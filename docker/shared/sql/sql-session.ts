@@ -138,7 +138,8 @@ export function sessionOf(driver: Driver): Session {
 
 /**
  * Runs `act`, and closes the session if `signal` is aborted. The server may still execute the pending query, and its
- * result must not be mistaken for the result of a later query.
+ * result must not be mistaken for the result of a later query. The promise then rejects at once, because a library may
+ * never settle the requests of a session that has been closed.
  */
 export async function untilAborted<T>(
   signal: AbortSignal,
@@ -146,13 +147,18 @@ export async function untilAborted<T>(
   act: () => Promise<T>,
 ): Promise<T> {
   signal.throwIfAborted();
-  signal.addEventListener('abort', close, { once: true });
+  const aborted = Promise.withResolvers<never>();
+  const abort = (): void => {
+    aborted.reject(signal.reason);
+    close();
+  };
+  signal.addEventListener('abort', abort, { once: true });
   try {
-    return await act();
+    return await Promise.race([act(), aborted.promise]);
   } catch (error) {
     if (signal.aborted) throw signal.reason;
     throw error;
   } finally {
-    signal.removeEventListener('abort', close);
+    signal.removeEventListener('abort', abort);
   }
 }
