@@ -43,6 +43,8 @@ export default defineSystem({
   electionSeconds: 30,
   // Patroni promotes only a standby that is synchronous or nearly up to date, and a majority may have none.
   progress: 'none',
+  // Patroni schedules its work by the wall clock (patroni/patroni#3560).
+  intolerantOf: ['clock'],
   failStops: RESOURCE_FAILURES,
   ports: { sql: 5432, rest: 8008, client: 2379, peer: 2380 },
   options: {
@@ -88,7 +90,8 @@ export default defineSystem({
   leaders: postgresql.leaders,
   clients: [...clientsOf({ hasFailover: true }), watchClientOf({ hasFailover: true })],
   workloads: postgresql.workloads,
-  swarmWorkloads,
+  // A sequence is known to repeat values after a crash or a failover.
+  swarmWorkloads: (options) => swarmWorkloads(options).filter((workload) => workload !== 'unique-ids'),
 });
 
 interface PatroniMember {
