@@ -32,4 +32,11 @@ export const known: readonly KnownProblem[] = [
     issue: 'docker/products/garage/README.md#behavior-to-be-aware-of',
     when: { after: ['out-of-files'], message: ['ECONNREFUSED'], printed: ['API server exited with error'] },
   },
+  {
+    signature: '*/crash/SIGSEGV',
+    reason:
+      'A node that has lost the layout can have a segmentation fault while it starts. The cause is unknown.',
+    issue: 'docker/products/garage/README.md#behavior-to-be-aware-of',
+    when: { message: ['while it was starting'], printed: ['Layout not ready'] },
+  },
 ];
