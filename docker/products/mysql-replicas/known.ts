@@ -7,4 +7,15 @@ export const known: readonly KnownProblem[] = [
     issue: 'docs/results/session-guarantees.md',
     when: { during: ['leader change'] },
   },
+  {
+    signature: [
+      ...['missed write', 'overwritten value', 'conflicting orders'].map((kind) => `sessions/causal/${kind}`),
+      'sessions/convergence/diverged',
+      'sessions/no verdict/convergence',
+    ],
+    reason:
+      'A primary that has lost the name of its newest binary log reuses a GTID, and the replicas then skip that transaction.',
+    issue: 'docker/products/mysql-replicas/README.md#known-problems',
+    when: { after: ['lost-names'] },
+  },
 ];
