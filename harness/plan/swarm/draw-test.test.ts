@@ -107,7 +107,7 @@ test.each([
   ['postgresql', {}, ['bank', 'list-append', 'predicates', 'sessions']],
   ['postgresql', { isolation: 'repeatable-read' }, ['bank', 'list-append', 'predicates', 'sessions']],
   ['postgresql', { isolation: 'read-committed' }, ['list-append', 'sessions']],
-  ['patroni', { isolation: 'read-committed' }, ['unique-ids']],
+  ['patroni', { isolation: 'read-committed' }, []],
 ])('a swarm of %s %j draws only workloads whose guarantees it has', async (name, options, more) => {
   const system = await loadSystem(name);
   const drawn = new Set<string | undefined>();
