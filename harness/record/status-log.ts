@@ -1,4 +1,5 @@
-import { appendFileSync, readFileSync } from 'node:fs';
+import { constants } from 'node:buffer';
+import { appendFileSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
 import { requireRegularFile } from '../support/regular-files.ts';
@@ -49,6 +50,8 @@ export function readStatusLog(folder: string): StatusRecord[] {
   let text: string;
   try {
     requireRegularFile(join(folder, FILE));
+    // Node would read the whole file into memory before it refused to make a string of it.
+    if (statSync(join(folder, FILE)).size > constants.MAX_STRING_LENGTH) return [];
     text = readFileSync(join(folder, FILE), 'utf8');
   } catch {
     return [];
