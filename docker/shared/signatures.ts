@@ -9,6 +9,11 @@ export const NO_RECOVERY = ['*/recovery', '*/no verdict/recovery', '*/no verdict
 /** The signatures of a node that exits by itself. Which one applies depends on when it does. */
 export const EXITS = ['*/crash', ...NO_RECOVERY];
 
+/** The signatures by which the workload `sessions` shows a violation of causal consistency. */
+export const CAUSAL_ANOMALIES = ['missed write', 'overwritten value', 'conflicting orders'].map(
+  (kind) => `sessions/causal/${kind}`,
+);
+
 /** The dependency cycles that two primaries can cause. They never show an aborted or a half-finished transaction. */
 const CYCLES = ['G0', 'G1c', 'G-single-item', 'G-nonadjacent-item', 'G2-item'].flatMap((cycle) => [
   cycle,

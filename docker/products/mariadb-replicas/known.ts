@@ -1,5 +1,5 @@
 import type { KnownProblem } from 'labrys';
-import { EXITS, NO_RECOVERY } from '../../shared/signatures.ts';
+import { CAUSAL_ANOMALIES, EXITS, NO_RECOVERY } from '../../shared/signatures.ts';
 import { known as ofReplication } from '../mysql-replicas/known.ts';
 
 const BINLOG_FAILED = {
@@ -10,9 +10,7 @@ const BINLOG_FAILED = {
 export const known: readonly KnownProblem[] = [
   ...ofReplication,
   {
-    signature: ['missed write', 'overwritten value', 'conflicting orders'].map(
-      (kind) => `sessions/causal/${kind}`,
-    ),
+    signature: CAUSAL_ANOMALIES,
     reason:
       'A new primary reuses the sequence numbers of the writes that a failover has lost, so a session’s token does not reveal the loss.',
     issue: 'docs/results/session-guarantees.md',
@@ -21,7 +19,7 @@ export const known: readonly KnownProblem[] = [
   {
     signature: [
       ...['diverged', 'lost', 'resurrected'].map((kind) => `sessions/convergence/${kind}`),
-      ...['missed write', 'overwritten value', 'conflicting orders'].map((kind) => `sessions/causal/${kind}`),
+      ...CAUSAL_ANOMALIES,
     ],
     reason:
       'A transaction that is rolled back because the binary log cannot be written or synced still takes effect on the replicas.',

@@ -1,4 +1,5 @@
 import type { KnownProblem } from 'labrys';
+import { CAUSAL_ANOMALIES } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
@@ -8,11 +9,7 @@ export const known: readonly KnownProblem[] = [
     when: { during: ['leader change'] },
   },
   {
-    signature: [
-      ...['missed write', 'overwritten value', 'conflicting orders'].map((kind) => `sessions/causal/${kind}`),
-      'sessions/convergence/diverged',
-      'sessions/no verdict/convergence',
-    ],
+    signature: [...CAUSAL_ANOMALIES, 'sessions/convergence/diverged', 'sessions/no verdict/convergence'],
     reason:
       'A primary that has lost the name of its newest binary log reuses a GTID, and the replicas then skip that transaction.',
     issue: 'docker/products/mysql-replicas/README.md#known-problems',

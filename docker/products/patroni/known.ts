@@ -1,5 +1,5 @@
 import type { KnownProblem } from 'labrys';
-import { lostWritesIn, staleReadsIn } from '../../shared/signatures.ts';
+import { CAUSAL_ANOMALIES, lostWritesIn, staleReadsIn } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
@@ -10,11 +10,7 @@ export const known: readonly KnownProblem[] = [
     when: { during: ['leader change'] },
   },
   {
-    signature: [
-      ...['missed write', 'overwritten value', 'conflicting orders'].map((kind) => `sessions/causal/${kind}`),
-      'sessions/convergence/lost',
-      'sessions/convergence/resurrected',
-    ],
+    signature: [...CAUSAL_ANOMALIES, 'sessions/convergence/lost', 'sessions/convergence/resurrected'],
     reason:
       'A new primary advances past the log position of a session even if a failover has lost that session’s write.',
     issue: 'docs/results/session-guarantees.md',

@@ -1,5 +1,5 @@
 import type { KnownProblem } from 'labrys';
-import { lostWritesIn } from '../../shared/signatures.ts';
+import { CAUSAL_ANOMALIES, lostWritesIn } from '../../shared/signatures.ts';
 
 const FAILOVER = {
   reason:
@@ -33,11 +33,7 @@ export const failoverProblems: readonly KnownProblem[] = [
 export const known: readonly KnownProblem[] = [
   ...failoverProblems,
   {
-    signature: [
-      ...['missed write', 'overwritten value', 'conflicting orders'].map((kind) => `sessions/causal/${kind}`),
-      'sessions/convergence/lost',
-      'sessions/convergence/resurrected',
-    ],
+    signature: [...CAUSAL_ANOMALIES, 'sessions/convergence/lost', 'sessions/convergence/resurrected'],
     ...FAILOVER,
   },
   {

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Database, Rows, Table } from '../../protocols/order-services/database.ts';
 import { connectTo } from '../postgresql/connection.ts';
 import type { Query, Session } from '../../shared/sql/sql-session.ts';
@@ -9,7 +10,7 @@ import type { Query, Session } from '../../shared/sql/sql-session.ts';
  */
 const SCHEMA = `CREATE TABLE IF NOT EXISTS rows (
   service text, name text, id text, value jsonb NOT NULL, created bigserial, PRIMARY KEY (service, name, id))`;
-/** Ends the sessions of the service `$1` that belong to another process than this session does, and returns one row for each. */
+/** Ends the sessions of the service `$1` that belong to other processes, and returns one row for each. */
 const END_PREDECESSORS = `SELECT pg_terminate_backend(pid) FROM pg_stat_activity
   WHERE split_part(application_name, ' ', 1) = $1 AND application_name <> current_setting('application_name')`;
 const RETRY_MS = 100;
@@ -98,7 +99,8 @@ export class PostgresDatabase implements Database {
     const session = await connectTo(this.#address, 'repeatable read', signal);
     try {
       await session.query("SELECT set_config('application_name', $1, false)", [this.#name], signal);
-      while ((await session.query(END_PREDECESSORS, [this.#service], signal)).length > 0) await pause();
+      while ((await session.query(END_PREDECESSORS, [this.#service], signal)).length > 0)
+        await sleep(RETRY_MS);
       await session.query(SCHEMA, [], signal);
       return session;
     } catch (error) {
@@ -114,10 +116,8 @@ export class PostgresDatabase implements Database {
         if (lane.session?.closed !== false) lane.session = await this.#connect(signal);
         return await act(lane.session, signal);
       } catch {
-        await pause();
+        await sleep(RETRY_MS);
       }
     }
   }
 }
-
-const pause = (): Promise<void> => new Promise((wake) => setTimeout(wake, RETRY_MS));

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Message, Service } from '../../protocols/order-services/messages.ts';
 import type { Broker } from '../../protocols/order-services/order-services.ts';
 import { receiverOf } from '../../protocols/order-services/events.ts';
@@ -70,14 +71,14 @@ export class RedisBroker implements Broker {
               await send(['XDEL', service, ...ids]);
             }
             // If some messages failed, wait briefly and then read them again.
-            if (ids.length < entries.length) await pause();
+            if (ids.length < entries.length) await sleep(RETRY_MS);
             from = ids.length < entries.length || (from === '0' && ids.length > 0) ? '0' : '>';
           }
         } finally {
           connection.close();
         }
       } catch {
-        await pause();
+        await sleep(RETRY_MS);
       }
     }
   }
@@ -93,5 +94,3 @@ async function readEntries(
   const [[, entries] = []] = (reply ?? []) as readonly (readonly [string, readonly Entry[]])[];
   return entries ?? [];
 }
-
-const pause = (): Promise<void> => new Promise((wake) => setTimeout(wake, RETRY_MS));
