@@ -74,9 +74,9 @@ export const describeOverload = ({ slowdown }: Overload): string =>
   `${OVERLOAD_WORDS} (its processes ran up to ${count(Math.round(slowdown))} times slower than usual)`;
 
 /**
- * Adds to the summary of a run that the machine was overloaded, if that is the likely cause of its result. It is if the
- * machine was slow for most of the load, or shortly before a crash, an unexplained error or another failure.
- * It also is if the system has not recovered, and the machine was slow for a large part of the time that it had for that.
+ * Adds to the summary of a run that the machine was overloaded, if that is the likely cause of its result. This is the
+ * case if the machine was slow for most of the load, or shortly before a crash, an unexplained error or another failure.
+ * It is also the case if the system has not recovered, and the machine was slow for over a quarter of the healing phase.
  *
  * @param times the times of those crashes and errors, in nanoseconds
  */

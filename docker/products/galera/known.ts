@@ -19,8 +19,8 @@ export const known: readonly KnownProblem[] = [
     reason: 'A server aborts on purpose if its state transfer fails.',
     issue: 'docker/products/galera/README.md',
     when: {
-      // A deliberate abort ends with the first text, and a failed assertion with a stack trace. The second text means that
-      // the start script has restarted the server, which it does only if the server has lost its donor.
+      // A deliberate abort ends with the first text, and a failed assertion with a stack trace. The second text describes
+      // the abort of any child of the start script, including a server that the script restarts after it has lost its donor.
       message: ['WSREP: mariadbd: Terminated.', 'a process or thread of'],
       printed: [
         'State transfer cannot be completed, need to abort',
