@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import type { JetStreamClient, JetStreamManager } from '@nats-io/jetstream';
+import type { ConsumerConfig, ConsumerInfo, JetStreamClient, JetStreamManager } from '@nats-io/jetstream';
 import type { NatsConnection } from '@nats-io/transport-node';
 import { type Call, type Node, NotApplied, type Settings } from 'labrys';
 
@@ -104,6 +104,22 @@ export async function withClient<T>(node: Node, act: (client: NatsClient) => Pro
   }
 }
 
+/**
+ * Creates a consumer whose name the server chooses.
+ *
+ * @throws NotApplied if the response does not describe a consumer. The library accepts such a response, and if it is
+ * then asked for a consumer without a name, it creates one that delivers the messages of all subjects.
+ */
+export async function addConsumer(
+  manager: JetStreamManager,
+  stream: string,
+  config: Partial<ConsumerConfig>,
+): Promise<ConsumerInfo> {
+  const info = await manager.consumers.add(stream, config);
+  if (!info.name) throw new NotApplied('the server confirmed a new consumer without naming it');
+  return info;
+}
+
 /** Connects one client process to the JetStream stream, through a single server. */
 export class Stream {
   readonly #address: string;
@@ -192,7 +208,7 @@ export class Stream {
         throw new NotApplied('only a replica responded');
       const count = stored?.state.subjects?.[subject] ?? 0;
       if (count === 0) return [];
-      const { name, num_pending: present } = await manager.consumers.add(STREAM, {
+      const { name, num_pending: present } = await addConsumer(manager, STREAM, {
         filter_subject: subject,
         ack_policy: 'none',
         mem_storage: true,

@@ -1,7 +1,7 @@
 import { type ChooseForm, NotApplied, type Time } from 'labrys';
 import type { WatchEvent } from 'labrys/workloads/watch';
 import { type Batch, type Cursor, WAIT_MS, watchClientOn } from '../../shared/clients/watch-client.ts';
-import { type NatsClient, Stream, STREAM } from './connection.ts';
+import { addConsumer, type NatsClient, Stream, STREAM } from './connection.ts';
 
 const PREFIX = 'watch.';
 /** The statuses with which a server ends a batch when it has no more messages. */
@@ -43,7 +43,7 @@ async function openConsumer(
     num_replicas: 1,
     inactive_threshold: 5_000_000_000,
   } as const;
-  const { name } = await manager.consumers.add(STREAM, config);
+  const { name } = await addConsumer(manager, STREAM, config);
   // The server pushes the messages of the other consumers, and removes them once they have no subscriber.
   const companions = Array.from({ length: form({ plain: 0, 'shared-connection': COMPANIONS }) }, (_, i) =>
     connection.subscribe(`_INBOX.${name}.${i}`, { callback: () => {} }),

@@ -3,7 +3,13 @@ import { type Node, type Random, seeded, type SystemContext, type SystemOption }
 import { PerCluster, wrongResult } from '../../../shared/stored-data/random-commands.ts';
 import { checksumOf } from '../../../shared/stored-data/agreement.ts';
 import { eventually } from '../../../shared/clients/http-api.ts';
-import { type NatsClient, withClient, type ConsumerConfig, type StoredMsg } from '../connection.ts';
+import {
+  addConsumer,
+  type NatsClient,
+  withClient,
+  type ConsumerConfig,
+  type StoredMsg,
+} from '../connection.ts';
 import { jetStreamOf } from '../monitoring.ts';
 import { isBefore210 } from '../version.ts';
 import { matches, type Message, ScratchStream } from './scratch-stream.ts';
@@ -108,7 +114,7 @@ async function consume(
       all.filter((one) => one === all.findLast(({ subject }) => subject === one.subject)),
     ],
   ]);
-  const info = await client.manager.consumers.add(name, {
+  const info = await addConsumer(client.manager, name, {
     ...policy,
     filter_subject: filter,
     ack_policy: 'none',

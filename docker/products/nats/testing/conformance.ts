@@ -120,6 +120,28 @@ export function natsConformance(runtime: Runtime): void {
     await expect(stream.all('log.d', deadline.signal)).rejects.toThrow('too late');
   });
 
+  test('a read fails if the server confirms its consumer without naming it', async () => {
+    const entries = await nats.openClient(log, 'n1');
+    for (const key of ['e', 'f']) await entries.append(invocation(key, 1));
+    const { host, port } = parseAddress(nats.node('n1').address('client'));
+    // This proxy hides the name in the first confirmation, and keeps the length of the message.
+    let isHidden = false;
+    await using proxy = createServer((client) => {
+      const server = connect(port, host);
+      pipeline(client, server, () => client.destroy());
+      server.on('data', (data: Buffer) => {
+        const hides = !isHidden && data.includes('consumer_create_response');
+        isHidden ||= hides;
+        client.write(hides ? data.toString().replace('"name":', '"none":') : data);
+      });
+    });
+    await once(proxy.listen(0, '127.0.0.1'), 'listening');
+    const settings = { options, bug: undefined, runtime: runtime.name };
+    const stream = new Stream(`127.0.0.1:${(proxy.address() as AddressInfo).port}`, settings);
+    const read = stream.all('log.f', nats.context().signal).finally(() => stream.close());
+    await expect(read).rejects.toThrow('without naming it');
+  });
+
   test('an isolated replica acknowledges no write, while the others do', async () => {
     const { node: leader } = await nats.leader();
     const [replica = '', ...others] = nats.nodes.map(({ name }) => name).filter((name) => name !== leader);
