@@ -1,5 +1,6 @@
 import { defineSystem, type Member, type Node, type Settings, type SystemContext } from 'labrys';
 import { condaVersions } from '../../shared/install/conda-versions.ts';
+import { installationOption, syncInstallation } from '../../shared/install/installation.ts';
 import { askerOf, eventually } from '../../shared/clients/http-api.ts';
 import { S3, s3Clients, untilStored } from '../../shared/clients/s3.ts';
 import { known } from './known.ts';
@@ -38,6 +39,7 @@ export default defineSystem({
       default: 'yes',
       choices: ['yes', 'no'],
     },
+    installation: installationOption,
     version: versions.option,
   },
   recipe: (self, _, settings) => ({
@@ -93,6 +95,7 @@ export default defineSystem({
       permissions: { read: true, write: true },
     });
     await untilStored(GARAGE, nodes, context);
+    await syncInstallation(nodes, context);
   },
   clients: s3Clients(GARAGE),
   // Garage provides regular registers, but not linearizable ones. While a write has reached only one replica, some

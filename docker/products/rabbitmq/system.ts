@@ -2,6 +2,7 @@ import { clientsOn, defineSystem, type Member, type Node } from 'labrys';
 import queue from 'labrys/workloads/queue';
 import { RESOURCE_FAILURES } from '../../shared/fail-stops.ts';
 import { debianVersions } from '../../shared/install/debian-image.ts';
+import { installationOption, syncInstallation } from '../../shared/install/installation.ts';
 import { connectTo, Queues } from './connection.ts';
 import { known } from './known.ts';
 
@@ -53,14 +54,7 @@ export default defineSystem({
       default: 'yes',
       choices: ['yes', 'no'],
     },
-    installation: {
-      about:
-        'with synced, the files of a new cluster are on disk before the load begins; with fresh, a power failure can destroy them',
-      default: 'fresh',
-      choices: ['fresh', 'synced'],
-      // The known losses of a fresh installation would end most tests that have power failures, and hide other bugs.
-      variations: ['synced'],
-    },
+    installation: installationOption,
     version: versions.option,
   },
   packages: () => ['amqplib@2'],
@@ -124,7 +118,8 @@ export default defineSystem({
    * Waits until all nodes have joined, because a queue is replicated only to the nodes that are in the cluster when the
    * queue is declared. Then it declares the queues.
    */
-  async setup(nodes, { settings, signal, time }) {
+  async setup(nodes, context) {
+    const { settings, signal, time } = context;
     // Try both function names, because `list_running` was called `all_running` in RabbitMQ 3. We use `erl_call` because
     // `rabbitmqctl` takes ten times as long.
     const command = `PATH=$PATH:${BESIDE_ERLANG}; for f in list_running all_running; do erl_call -name "$RABBITMQ_NODENAME" -c ${COOKIE} -a "rabbit_nodes $f []"; done`;
@@ -143,10 +138,7 @@ export default defineSystem({
       }
     }
     await time.sleep(REGISTRATION_MS, signal);
-    if (settings.options['installation'] === 'synced')
-      await Promise.all(
-        nodes.map(async (node) => node.exec?.(['find', '.', '-exec', 'sync', '{}', '+'], signal)),
-      );
+    await syncInstallation(nodes, context);
   },
   clients: [
     clientsOn(({ node, settings }) => new Queues(node.address('amqp'), settings))(queue, (queues) => ({
