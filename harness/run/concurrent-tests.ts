@@ -26,6 +26,8 @@ interface RunningTest {
   readonly starting: DisposableStack;
   /** True if the test has found a violation, and is stopping because of it. */
   isStopping?: boolean;
+  /** True if the test has finished its load, and is healing its faults or making its final checks. */
+  isEnding?: boolean;
   /** True if another test has run at the same time. */
   ranBesideOthers?: boolean;
   ended: Promise<void>;
@@ -81,7 +83,7 @@ export class ConcurrentTests implements AsyncDisposable {
       const isTypical = this.#starting === 0;
       const busyProcessors = await Promise.race([measureBusyProcessors(), anyEnded]);
       if (busyProcessors === undefined) continue;
-      if (isTypical) this.#expectedUse.add(busyProcessors, this.#running.length);
+      if (isTypical) this.#expectedUse.add(busyProcessors, this.#running.length, this.#ending);
       else if (place.reserves === 0 && this.#processors - busyProcessors >= 0.5) this.#addSpareChild();
     }
     if (this.#running.length === 0) this.#expectedUse.clear();
@@ -99,13 +101,17 @@ export class ConcurrentTests implements AsyncDisposable {
     return this.#running.filter(({ starting }) => !starting.disposed).length;
   }
 
+  get #ending(): number {
+    return this.#running.filter(({ isEnding }) => isEnding).length;
+  }
+
   #hasRoom(reserves: number): boolean {
     const freeBytes = process.availableMemory();
     const usage = {
       reserved: this.#running.map(({ place }) => place?.reserves ?? Infinity),
       starting: this.#starting,
       startMs: this.#latestStartMs,
-      processorsPerTest: this.#expectedUse.perTest,
+      processorsPerTest: this.#expectedUse.perTest(this.#running.length, this.#ending),
       measuredTests: this.#expectedUse.measuredTests,
       loadPerProcessor: (loadavg()[0] ?? 0) / cpus().length,
       freeBytes,
@@ -164,6 +170,7 @@ export class ConcurrentTests implements AsyncDisposable {
     return (now) => {
       const test = this.#running.find(({ child }) => child === lane);
       test?.starting.dispose();
+      if (test) test.isEnding = now.stage !== 'main';
       if (test && now.isStopping) test.isStopping = true;
       if (test === this.#running[0]) this.#observer.update?.(now);
     };

@@ -98,7 +98,7 @@ test.each([
 function estimateOf(tests: number, busy: readonly number[]): number | undefined {
   const use = new ExpectedUse(2);
   for (const one of busy) use.add(one, tests);
-  return use.perTest;
+  return use.perTest(tests);
 }
 
 test('a moment in which the tests are idle hardly lowers what is expected of them', () => {
@@ -109,7 +109,7 @@ test('a moment in which the tests are idle hardly lowers what is expected of the
 test('two idle tests make room for two more, and a fifth waits until those have been measured', () => {
   const use = new ExpectedUse(2);
   const admits = (length: number): boolean => {
-    const { perTest: processorsPerTest, measuredTests } = use;
+    const [processorsPerTest, measuredTests] = [use.perTest(length), use.measuredTests];
     const reserved = Array.from({ length }, () => LIGHT);
     return hasRoom(
       2,
@@ -121,6 +121,18 @@ test('two idle tests make room for two more, and a fifth waits until those have 
   expect([2, 3, 4].map(admits)).toEqual([true, true, false]);
   use.add(0.4, 4);
   expect(admits(4)).toBe(true);
+});
+
+test('tests that wait after their load do not make room for more tests than the cores can serve', () => {
+  const use = new ExpectedUse(2);
+  for (let i = 0; i < 5; i++) use.add(1.8, 2);
+  for (let i = 0; i < 30; i++) use.add(0.1, 3, 3);
+  const admits = (length: number, ending: number): boolean => {
+    const reserved = Array.from({ length }, () => LIGHT);
+    const usage = { reserved, starting: 0, measuredTests: 3, usedBytes: GB, freeBytes: 8 * GB };
+    return hasRoom(2, { ...usage, processorsPerTest: use.perTest(length, ending) }, LIGHT);
+  };
+  expect([admits(3, 3), admits(4, 3), admits(5, 3)]).toEqual([true, true, false]);
 });
 
 test.each([3, 4, 5, 8])('if %i tests saturate the cores, the first that ends is not replaced', (tests) => {

@@ -122,32 +122,50 @@ const SAMPLES = { least: 3, most: 15 };
 /** Cores that are this busy are saturated, and the tests are assumed to need this many times what they get. */
 const SATURATED = { share: 0.95, factor: 1.25 };
 
+interface Sample {
+  readonly perTest: number;
+  readonly tests: number;
+}
+
+const meanOf = (samples: readonly Sample[]): number | undefined =>
+  samples.length < SAMPLES.least
+    ? undefined
+    : samples.reduce((sum, one) => sum + one.perTest, 0) / samples.length;
+
 /**
  * Estimates how many cores a test needs. A single measurement would admit too many tests whenever the running ones are
  * idle for a moment, for example during an election.
  */
 export class ExpectedUse {
   readonly #processors: number;
-  readonly #samples: { readonly perTest: number; readonly tests: number }[] = [];
+  readonly #samples: Sample[] = [];
+  /** The measurements during which every running test was generating load. */
+  readonly #underLoad: Sample[] = [];
 
   constructor(processors: number) {
     this.#processors = processors;
   }
 
-  /** Adds a measurement of how many cores were busy while a number of tests were running. */
-  add(busyProcessors: number, tests: number): void {
+  /** Adds a measurement of how many cores were busy while `tests` were running, of which `ending` had finished their load. */
+  add(busyProcessors: number, tests: number, ending = 0): void {
     // The more the tests starve each other, the less each of them appears to use.
     const factor = busyProcessors >= SATURATED.share * this.#processors ? SATURATED.factor : 1;
-    if (this.#samples.push({ perTest: (factor * busyProcessors) / tests, tests }) > SAMPLES.most)
-      this.#samples.shift();
+    const sample = { perTest: (factor * busyProcessors) / tests, tests };
+    for (const samples of ending === 0 ? [this.#samples, this.#underLoad] : [this.#samples])
+      if (samples.push(sample) > SAMPLES.most) samples.shift();
   }
 
-  /** The number of cores, or undefined if there are too few measurements. */
-  get perTest(): number | undefined {
-    const { length } = this.#samples;
-    return length < SAMPLES.least
-      ? undefined
-      : this.#samples.reduce((sum, one) => sum + one.perTest, 0) / length;
+  /**
+   * Returns the average number of cores for each test, if one more starts beside `tests`, of which `ending` have finished
+   * their load. It is undefined if there are too few measurements.
+   *
+   * A test may wait for a minute after its load, and use almost nothing. The latest measurements then say little about the
+   * tests that start next, so each of those counts at least as much as a test that was measured under load.
+   */
+  perTest(tests: number, ending = 0): number | undefined {
+    const latest = meanOf(this.#samples);
+    const underLoad = ((meanOf(this.#underLoad) ?? 0) * (tests - ending + 1)) / (tests + 1);
+    return latest === undefined ? undefined : Math.max(latest, underLoad);
   }
 
   /** The greatest number of running tests for which there are enough measurements, if any. */
@@ -156,7 +174,7 @@ export class ExpectedUse {
   }
 
   clear(): void {
-    this.#samples.length = 0;
+    this.#samples.length = this.#underLoad.length = 0;
   }
 }
 
