@@ -69,6 +69,9 @@ function shareOfHealing(periods: readonly Period[], annotations: readonly Annota
 
 const OVERLOAD_WORDS = 'the machine was overloaded';
 
+/** Returns whether a sentence of a result names an overloaded machine as a cause. */
+export const namesOverload = (text: string): boolean => text.includes(OVERLOAD_WORDS);
+
 /** Returns a clause such as `the machine was overloaded (its processes ran up to 30 times slower than usual)`. */
 export const describeOverload = ({ slowdown }: Overload): string =>
   `${OVERLOAD_WORDS} (its processes ran up to ${count(Math.round(slowdown))} times slower than usual)`;
@@ -101,11 +104,14 @@ export function withOverload<Summary extends Pick<Result, 'sentence' | 'statemen
     (!hasRecovered && shareOfHealing(slow, annotations) > SLOW_HEALING);
   if (!isLikely) return summary;
   const addition = ` This may be because ${describeOverload(overload)}.`;
-  const isNamed = (text: string): boolean => text.includes(OVERLOAD_WORDS);
   return {
     ...summary,
-    ...(!isNamed(sentence) && { sentence: `${sentence}${addition}`, statement: [...statement, addition] }),
-    ...(reason !== undefined && !isNamed(reason) && { reason: `${punctuateForeign(reason)}${addition}` }),
+    ...(!namesOverload(sentence) && {
+      sentence: `${sentence}${addition}`,
+      statement: [...statement, addition],
+    }),
+    ...(reason !== undefined &&
+      !namesOverload(reason) && { reason: `${punctuateForeign(reason)}${addition}` }),
   };
 }
 

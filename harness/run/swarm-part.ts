@@ -1,6 +1,6 @@
 /** Runs one test of a swarm on real nodes, either in the swarm's own process or in a {@link Child}. */
 import { STORED_DATA } from '../drive/ending/stored-data.ts';
-import { overloadIn } from '../judge/overload.ts';
+import { namesOverload, overloadIn } from '../judge/overload.ts';
 import { RECOVERY } from '../judge/symptoms.ts';
 import { covers, CRASH, PROGRESS, withoutPrefix } from '../known-problem.ts';
 import type { Test } from '../plan/command-line.ts';
@@ -67,6 +67,7 @@ export async function runPart(
   const { folder, result, interrupted, annotations } = run;
   const figures = figuresOf(run, prepared.faultKinds ?? []);
   const wasOverloaded =
+    namesOverload(result.sentence) ||
     overloadIn(annotations)?.lastedMostOfLoad === true ||
     overloadIn(annotations, mainPhase(annotations)?.to) !== undefined;
   return { folder, plan: run.plan, result, ...outcomeOf(run), figures, interrupted, wasOverloaded };
