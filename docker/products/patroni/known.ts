@@ -1,6 +1,15 @@
 import type { KnownProblem } from 'labrys';
 import { CAUSAL_ANOMALIES, lostWritesIn, staleReadsIn } from '../../shared/signatures.ts';
 
+/** A running primary prints this when it finds that another node has its lock. */
+const LOST_LOCK = 'Demoting self (immediate-nolock)';
+const REPLAY_PANICS = ['invalid lp', 'could not locate a valid checkpoint record'];
+const TWO_TIMELINES = {
+  reason:
+    'If a former primary takes the leader lock back, two nodes can begin timelines with the same number, and a standby then cannot replay the log.',
+  issue: 'https://github.com/patroni/patroni/pull/2689',
+};
+
 export const known: readonly KnownProblem[] = [
   {
     signature: staleReadsIn('register', 'set', 'list-append', 'counter'),
@@ -17,22 +26,6 @@ export const known: readonly KnownProblem[] = [
     when: { during: ['leader change'], options: { replication: ['asynchronous'] } },
   },
   {
-    signature: lostWritesIn(
-      'register',
-      'set',
-      'queue',
-      'counter',
-      'unique-ids',
-      'list-append',
-      'bank',
-      'predicates',
-    ),
-    reason:
-      'A primary that was paused can take the leader lock back from its successor, whose acknowledged writes are then lost.',
-    issue: 'https://github.com/patroni/patroni/pull/2689',
-    when: { versions: ['3.0.2'], after: ['pause', 'zombie-leader'], during: ['leader change'] },
-  },
-  {
     signature: ['*/recovery', '*/no verdict/recovery'],
     reason:
       'If a paused primary takes the leader lock back, the standbys cannot follow it, and synchronous commits block.',
@@ -44,17 +37,37 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    signature: '*/crash',
-    reason:
-      'If a paused primary takes the leader lock back, two nodes can begin timelines with the same number, and a standby then cannot replay the log.',
-    issue: 'https://github.com/patroni/patroni/pull/2689',
+    signature: ['*/crash', '*/recovery', '*/no verdict/recovery'],
+    ...TWO_TIMELINES,
     when: {
       versions: ['3.0.2'],
-      after: ['pause', 'zombie-leader'],
-      printed: ['updated leader lock during demoting self'],
-      message: ['invalid lp'],
+      printed: [LOST_LOCK],
+      message: [...REPLAY_PANICS, 'record with incorrect prev-link'],
     },
   },
+  {
+    // The node's last output may consist only of Patroni's messages.
+    signature: ['*/recovery', '*/no verdict/recovery'],
+    ...TWO_TIMELINES,
+    when: { versions: ['3.0.2'], printed: REPLAY_PANICS },
+  },
+  // A successor that has a fault of its own may never notice that it has lost the lock.
+  ...[{ printed: [LOST_LOCK] }, { after: ['pause', 'zombie-leader'] }].map((evidence) => ({
+    signature: lostWritesIn(
+      'register',
+      'set',
+      'queue',
+      'counter',
+      'unique-ids',
+      'list-append',
+      'bank',
+      'predicates',
+    ),
+    reason:
+      'A primary that was paused or isolated can take the leader lock back from its successor, whose acknowledged writes are then lost.',
+    issue: 'https://github.com/patroni/patroni/pull/2689',
+    when: { versions: ['3.0.2'], during: ['leader change'], ...evidence },
+  })),
   {
     signature: '*/recovery/lasting damage',
     reason:
