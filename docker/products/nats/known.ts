@@ -1,22 +1,28 @@
 import type { KnownProblem } from 'labrys';
+import { lostWritesIn } from '../../shared/signatures.ts';
 
 const NO_RECOVERY = ['*/recovery/no recovery', '*/no verdict/recovery', '*/no verdict/could not run'];
+const kindsOf = (check: string, ...kinds: readonly string[]): readonly string[] =>
+  kinds.map((kind) => `${check}/${kind}`);
+
+/** The signatures by which the workloads show that a replica lacks messages. */
 const LOSSES = [
-  'set/set-full/lost',
-  'log/log/lost entry',
-  'log/convergence/lost',
-  'watch/watches/wrong copy',
-  'watch/convergence/lost',
+  ...lostWritesIn('register', 'set', 'unique-ids'),
+  ...kindsOf('log/log', 'lost entry', 'skipped entry', 'inconsistent offset'),
+  ...kindsOf('log/convergence', 'lost', 'diverged'),
+  ...kindsOf('watch/watches', 'wrong copy', 'skipped event', 'watchers disagree'),
+  ...kindsOf('watch/convergence', 'lost', 'resurrected', 'diverged'),
   'queue/total queue/lost',
-  'redelivery/redelivery/lost',
-  'unique-ids/unique ids/duplicate id',
-  'register/linearizable/lost write',
-  'register/linearizable/stale read',
+  ...kindsOf('redelivery/redelivery', 'lost', 'not redelivered'),
 ];
+/** The signatures by which they show that a replica has a message twice, or at another position than the others. */
 const REPETITIONS = [
+  'set/set-full/duplicated',
+  ...kindsOf('log/log', 'duplicate entry', 'reordered entries'),
+  ...kindsOf('log/convergence', 'duplicated', 'reordered'),
+  ...kindsOf('watch/watches', 'repeated event', 'reordered event'),
   'queue/total queue/duplicated',
   'redelivery/redelivery/delivered after ack',
-  'watch/watches/repeated event',
 ];
 const POWER_FAILURES = ['power-failure', 'torn-writes', 'lost-names'];
 const DIVERGENCE = {
@@ -80,15 +86,7 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    signature: [
-      ...LOSSES,
-      'log/log/inconsistent offset',
-      'log/log/skipped entry',
-      'log/convergence/diverged',
-      'watch/watches/watchers disagree',
-      'watch/watches/skipped event',
-      'set/set-full/duplicated',
-    ],
+    signature: [...LOSSES, ...REPETITIONS],
     ...DIVERGENCE,
     when: { versions: ['2.9.10', '2.10.27'], during: ['leader change'] },
   },
@@ -145,7 +143,7 @@ export const known: readonly KnownProblem[] = [
     when: { versions: ['2.9.10'], after: ['admin', 'admin-crash'], message: ['has 0 of its 200 messages'] },
   },
   {
-    signature: [...LOSSES, 'log/log/inconsistent offset', 'log/no verdict/convergence'],
+    signature: [...LOSSES, 'log/no verdict/convergence'],
     ...REPLAYED_PURGE,
     // A server prints this when it restarts with a stream on its disk.
     when: { versions: ['2.9.10'], after: ['admin', 'admin-crash'], printed: ['messages for stream'] },
