@@ -73,12 +73,13 @@ export default defineSystem({
     for (const statement of [...SCHEMA, ...variedSchema(workload, settings)])
       await session.query(statement, [], signal);
     session.close();
-    // MariaDB does not sync the definition of partitions, so the first power failure would otherwise destroy the table.
-    for (const node of settings.options['partitions'] === 'hash' ? nodes : []) {
+    // MariaDB syncs neither the definition of partitions nor the names of the files that define triggers, so the first
+    // power failure would otherwise destroy them.
+    for (const node of nodes) {
       // This read waits until the server has applied the statements above.
       const own = await connectTo(GALERA, node, { options: {} }, signal);
-      await own.query('SELECT * FROM ballast_versions', [], signal).finally(() => own.close());
-      await node.exec?.(['find', 'database', '-name', '*.par', '-exec', 'sync', '{}', '+'], signal);
+      await own.query('SELECT * FROM registers', [], signal).finally(() => own.close());
+      await node.exec?.(['find', 'database/test', '-exec', 'sync', '{}', '+'], signal);
     }
   },
   admin: adminOf(GALERA, { atLeader: false }),
