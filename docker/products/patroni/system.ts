@@ -5,7 +5,7 @@ import { debianVersions } from '../../shared/install/debian-image.ts';
 import { CONFIG, configOf as etcdConfigOf, peerOf } from '../etcd/config.ts';
 import { eventually } from '../../shared/clients/http-api.ts';
 import { clientsOf, swarmWorkloads } from '../postgresql/clients.ts';
-import { ACCESS, FIND_PROGRAMS, SETTINGS } from '../postgresql/start.ts';
+import { ACCESS, FIND_PROGRAMS, REMOVE_EMPTY_LOCK, SETTINGS } from '../postgresql/start.ts';
 import postgresql from '../postgresql/system.ts';
 import { watchClientOf } from '../postgresql/watch.ts';
 import { variedOptions } from '../postgresql/variations.ts';
@@ -161,7 +161,7 @@ function configOf(self: Member, settings: Settings): object {
  * with `use_proxies` Patroni fails if it starts too early. `$2` is the address of etcd.
  */
 const START_BOTH = `
-cd "$1"${FIND_PROGRAMS}
+cd "$1"${FIND_PROGRAMS}${REMOVE_EMPTY_LOCK}
 etcd --config-file ${CONFIG} > etcd.log 2>&1 & etcd=$!
 until { printf 'GET /version HTTP/1.0\\r\\n\\r\\n' >&3; grep -q 'cluster":"[0-9]' <&3; } 3<> "/dev/tcp/\${2/://}"; do
   kill -0 $etcd || exit 1

@@ -43,6 +43,16 @@ export const FIND_PROGRAMS = `
 PATH=$(dirname "$(readlink -f "$(command -v initdb || ls -v /usr/lib/postgresql/*/bin/initdb | tail -n 1)")"):$PATH`;
 
 /**
+ * A Bash snippet that removes an empty lock file from the directory `database`, as an operator would. A server that is killed
+ * between creating and writing that file leaves it behind, and no server starts until it is gone.
+ */
+export const REMOVE_EMPTY_LOCK = `
+if [ -e database/postmaster.pid ] && [ ! -s database/postmaster.pid ]; then
+  echo 'The start script removes the empty file postmaster.pid.' >&2
+  rm database/postmaster.pid
+fi`;
+
+/**
  * Returns a Bash snippet that creates a database in a directory. It drops the two template databases, which hold two
  * thirds of the files that a standby must copy and that a server must sync after every crash.
  *
@@ -90,7 +100,7 @@ until [ -e database ]; do
   fi
   mv new database
   sync .
-done
+done${REMOVE_EMPTY_LOCK}
 exec postgres -D database -c config_file="$1/postgresql.conf"`;
 
 /** The server settings that are the same on every node. */

@@ -248,6 +248,8 @@ export function postgresqlConformance(
       (await postgresql.openClient(register, 'n2')).write(invocation('k', 9)),
     ).rejects.toBeInstanceOf(NotApplied);
     expect(await own.read(invocation('k'))).toBe(7);
+    // A kill during the next start could leave the lock file like this.
+    await postgresql.node('n1').write?.({ 'database/postmaster.pid': '' });
     await postgresql.node('n1').start();
     await postgresql.waitUntilReady(postgresql.node('n1'));
     expect(await (await postgresql.openClient(register, 'n1')).read(invocation('k'))).toBe(7);
