@@ -204,6 +204,12 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
+    signature: NO_RECOVERY,
+    reason: 'After faults, a server may stop answering its health check. The cause is unknown.',
+    issue: 'docker/products/nats/README.md#known-problems',
+    when: { versions: ['2.9.10'], message: ['gave up after'], printed: ['not cleaned up, retrying'] },
+  },
+  {
     signature: ['watch/recovery/no recovery', 'watch/no verdict/recovery'],
     reason:
       'After faults, some watchers may get no answer while the servers keep failing to remove old consumers.',
