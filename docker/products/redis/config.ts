@@ -132,18 +132,11 @@ logs=$(dirname "$1")/appendonlydir
 log=$logs/$(sed -n '$s/^file \\([^ /]*\\) .* type i.*/\\1/p' "$logs/appendonly.aof.manifest" 2> /dev/null)
 [ ! -f "$log" ] || ${checker} "$log" > /dev/null || yes | ${checker} --fix "$log"`;
 
-/**
- * Returns a shell expression for those arguments of the server `$0` that are passed only from version 7 on, including `more`. The
- * memory test of a crash report can itself have a segmentation fault, which would turn a deliberate abort into a crash.
- */
-export const argumentsSince7 = (more = ''): string =>
-  `$("$0" --version | grep -q ' v=[1-6][.]' || echo --crash-memcheck-enabled no ${more})`;
-
 /** Returns the command that repairs a server's append-only file if necessary, and starts it with `redis.conf`. */
 export const serverCommand = ({ data }: Member): readonly string[] => [
   'bash',
   '-c',
-  `${repairLog('redis-check-aof')}\nexec "$0" "$1" ${argumentsSince7()}`,
+  `${repairLog('redis-check-aof')}\nexec "$0" "$1"`,
   'redis-server',
   `${data}/redis.conf`,
 ];

@@ -4,7 +4,7 @@ import type { CondaVersions } from '../../shared/install/conda-versions.ts';
 import { keyBallastOption } from '../../shared/stored-data/key-ballast.ts';
 import { tokensOption } from '../../shared/clients/session-tokens.ts';
 import { redisClients } from './clients.ts';
-import { argumentsSince7, repairLog, replicationOptions, sentinelConfig, serverConfig } from './config.ts';
+import { repairLog, replicationOptions, sentinelConfig, serverConfig } from './config.ts';
 import { sendOnce, serverVersion, type Reply } from './connection.ts';
 import { findPrimaries } from './find-primaries.ts';
 import { forms } from './forms.ts';
@@ -168,7 +168,8 @@ export const sentinelSystem = (
  * From version 7 on, a server must be told to allow `DEBUG DIGEST`, which the final check uses.
  */
 const START_BOTH = `${repairLog('$3')}
-$0 "$1" ${argumentsSince7('--enable-debug-command yes')} & server=$!
+$0 --version | grep -q ' v=[1-6][.]' || debug='--enable-debug-command yes'
+$0 "$1" $debug & server=$!
 (sleep $4; exec $0 "$2" --sentinel) & sentinel=$!
 trap : TERM
 wait -n
