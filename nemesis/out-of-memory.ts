@@ -4,7 +4,7 @@ const MIB = 1024 * 1024;
 
 /**
  * Makes allocations fail once a process grows beyond its current size, or beyond a slightly higher limit. Most programs
- * then exit, but some fail a single request and continue.
+ * then exit, but some fail a single request and continue. The stack of a process that is already running can still grow.
  */
 export default limitFault({
   name: 'out-of-memory',

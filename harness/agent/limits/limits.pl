@@ -20,6 +20,7 @@ use POSIX ();
 my $PRLIMIT = (POSIX::uname())[4] eq 'x86_64' ? 302 : 261;
 my %number = (files => 7, memory => 9);   # RLIMIT_NOFILE, RLIMIT_AS
 use constant NONE => ~0;                  # RLIM_INFINITY
+use constant STACK_BYTES => 8 << 20;      # The usual limit, which also applies when the agent extends a stack.
 
 sub read_limit {
     my ($pid, $resource) = @_;
@@ -31,6 +32,7 @@ sub read_limit {
 sub tighten {
     my ($pid, $resource, $spare) = @_;
     my ($soft, $hard) = limits_of($pid, $resource);
+    extend_stack($pid) if $resource eq 'memory';
     my $target = $resource eq 'files' ? file_limit_for($pid, $spare) : memory_of($pid) + $spare;
     prlimit($pid, $resource, $soft != -1 && $soft < $target ? $soft : $target, $hard);
     return $soft;
@@ -51,6 +53,20 @@ sub file_limit_for {
     my $limit = 0;
     for (my $free = 0; $open{$limit} || $free++ < $spare; $limit++) { }
     return $limit;
+}
+
+# Extends the stack of a process's main thread to almost its full size. The stack counts toward the address space, and if
+# the limit kept it from growing, the kernel would end even a correct program with SIGSEGV. Reading an address below the
+# stack extends it, and uses no memory. If that is not permitted, the stack stays as it is.
+sub extend_stack {
+    my ($pid) = @_;
+    my ($end) = read_file("/proc/$pid/maps") =~ /^\w+-(\w+) .* \[stack\]$/m or return;
+    my ($limit) = read_file("/proc/$pid/limits") =~ /^Max stack size\s+(\d+)/m;
+    my $size = $limit && $limit < STACK_BYTES ? $limit : STACK_BYTES;
+    open(my $memory, '<', "/proc/$pid/mem") or return;
+    no warnings 'portable';
+    sysseek($memory, hex($end) - $size + 65536, 0) and sysread($memory, my $byte, 1);
+    return;
 }
 
 sub limits_of {
