@@ -9,7 +9,8 @@ import { availableLocalRuntime } from './testing/available-runtimes.ts';
 import { testbedOn } from './testing/runtime-testbed.ts';
 
 const { runtime } = await availableLocalRuntime();
-const unless = unlessInside.reason || (commandPath('cc') ? '' : ' (skipped: there is no C compiler)');
+const compiler = commandPath('cc') ?? '';
+const unless = unlessInside.reason || (compiler ? '' : ' (skipped: there is no C compiler)');
 
 /** A correct program that needs 2 MB of stack once the file `go` appears, and then reports whether it can allocate memory. */
 const PROGRAM = `
@@ -33,7 +34,7 @@ test.skipIf(unless !== '')(
   async () => {
     using folder = mkdtempDisposableSync(join(tmpdir(), 'labrys-stack-'));
     const program = join(folder.path, 'program');
-    execFileSync('cc', ['-O0', '-x', 'c', '-o', program, '-'], { input: PROGRAM });
+    execFileSync(compiler, ['-O0', '-x', 'c', '-o', program, '-'], { input: PROGRAM });
     await using testbed = await testbedOn(runtime, { command: [program] });
     const [node] = testbed.cluster.nodes;
     const has = (file: string): boolean => existsSync(`${node?.member?.data}/${file}`);

@@ -138,8 +138,11 @@ export function natsConformance(runtime: Runtime): void {
     await once(proxy.listen(0, '127.0.0.1'), 'listening');
     const settings = { options, bug: undefined, runtime: runtime.name };
     const stream = new Stream(`127.0.0.1:${(proxy.address() as AddressInfo).port}`, settings);
-    const read = stream.all('log.f', nats.context().signal).finally(() => stream.close());
-    await expect(read).rejects.toThrow('without naming it');
+    try {
+      await expect(stream.all('log.f', nats.context().signal)).rejects.toThrow('without naming it');
+    } finally {
+      await stream.close();
+    }
   });
 
   test('an isolated replica acknowledges no write, while the others do', async () => {
