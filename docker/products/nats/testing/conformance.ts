@@ -19,6 +19,21 @@ import system from '../system.ts';
 /** We test the NATS version in Debian bookworm, because the other tests use the same base image. */
 const options = { version: '2.9.10' };
 
+/**
+ * Reads a subject until a read gets as far as the proxy's interference, and returns that read's result or error as text. An earlier
+ * read may fail because a replica has responded. It then closes the connection, for which the proxy would otherwise wait forever.
+ */
+async function endOfRead(stream: Stream, subject: string, signal: AbortSignal, hasInterfered: () => boolean) {
+  try {
+    return await until(async () => {
+      const end = await stream.all(subject, signal).then(JSON.stringify, String);
+      return hasInterfered() && end;
+    });
+  } finally {
+    await stream.close();
+  }
+}
+
 /** Defines the tests for NATS JetStream on the given runtime. */
 export function natsConformance(runtime: Runtime): void {
   const nats = testCluster(system, runtime, { options });
@@ -117,7 +132,9 @@ export function natsConformance(runtime: Runtime): void {
     await once(proxy.listen(0, '127.0.0.1'), 'listening');
     const settings = { options, bug: undefined, runtime: runtime.name };
     const stream = new Stream(`127.0.0.1:${(proxy.address() as AddressInfo).port}`, settings);
-    await expect(stream.all('log.d', deadline.signal)).rejects.toThrow('too late');
+    expect(await endOfRead(stream, 'log.d', deadline.signal, () => deadline.signal.aborted)).toMatch(
+      'too late',
+    );
   });
 
   test('a read fails if the server confirms its consumer without naming it', async () => {
@@ -138,11 +155,9 @@ export function natsConformance(runtime: Runtime): void {
     await once(proxy.listen(0, '127.0.0.1'), 'listening');
     const settings = { options, bug: undefined, runtime: runtime.name };
     const stream = new Stream(`127.0.0.1:${(proxy.address() as AddressInfo).port}`, settings);
-    try {
-      await expect(stream.all('log.f', nats.context().signal)).rejects.toThrow('without naming it');
-    } finally {
-      await stream.close();
-    }
+    expect(await endOfRead(stream, 'log.f', nats.context().signal, () => isHidden)).toMatch(
+      'without naming it',
+    );
   });
 
   test('an isolated replica acknowledges no write, while the others do', async () => {
