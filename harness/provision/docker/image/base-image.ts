@@ -8,7 +8,6 @@ import { EnvironmentError } from '../../../errors.ts';
 import { registerRun } from '../../run-registry.ts';
 import { dockerError, reasonOf } from '../engine/error.ts';
 import { followProgress, type ProgressLog } from '../engine/progress.ts';
-import { lockImage } from './image-lock.ts';
 
 export const ROOTFS: string = fileURLToPath(new URL('../../../../docker/base/rootfs.sh', import.meta.url));
 const PULL_SILENCE_MS = 20_000;
@@ -29,7 +28,6 @@ export async function ensureBaseImage(
   log: ProgressLog,
   signal: AbortSignal,
 ): Promise<string> {
-  using _ = await lockImage(image, signal);
   const present = await imageId(docker, image);
   if (present !== undefined) return present;
   const refusals: string[] = [];

@@ -6,7 +6,6 @@ import type { ImageBuild, Recipe } from '../../../runtime.ts';
 import { imageId, ensureBaseImage } from './base-image.ts';
 import { readContext } from './build-context.ts';
 import { openSession, usesBuildKit } from './buildkit.ts';
-import { lockImage } from './image-lock.ts';
 import { dockerError, reasonOf } from '../engine/error.ts';
 import { INPUTS } from '../engine/labels.ts';
 import { followProgress, type ProgressLog } from '../engine/progress.ts';
@@ -61,7 +60,6 @@ async function ensureBuilt(
     (build.bases ?? []).map((base) => ensureBaseImage(docker, base, log, signal)),
   );
   const context = readContext(build, bases);
-  using _ = await lockImage(image, signal);
   const before = await inspect(docker, image);
   if (before?.inputs === context.hash) return;
   log({
