@@ -40,8 +40,8 @@ export default defineSystem({
   workloads: { orders: { workload: 'orders', with: { within: '30000' } } },
   readySeconds: 60,
   failStops: OF_NODE,
-  // A service waits only half a second for another. Before the code and the connections are warm, or while several tests
-  // share a small machine, a call can take that long without any fault.
+  // A service waits only half a second for another. In the first seconds of a test, or while several tests share a small
+  // machine, a call can take that long without any fault.
   expectedErrors: [/^n\d+: no answer to \w+ in 500 ms$/],
   ports: { ...services.ports, sql: 5432, redis: 6379 },
   options: {

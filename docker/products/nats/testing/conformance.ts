@@ -20,8 +20,8 @@ import system from '../system.ts';
 const options = { version: '2.9.10' };
 
 /**
- * Reads a subject until a read gets as far as the proxy's interference, and returns that read's result or error as text. An earlier
- * read may fail because a replica has responded. It then closes the connection, for which the proxy would otherwise wait forever.
+ * Repeats a read until the proxy has interfered with it, and returns the result or the error of that read as text. A read can fail
+ * before that point, for example if a replica responds. The connection is always closed, because the proxy cannot stop while it is open.
  */
 async function endOfRead(stream: Stream, subject: string, signal: AbortSignal, hasInterfered: () => boolean) {
   try {
