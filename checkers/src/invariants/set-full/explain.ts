@@ -50,10 +50,15 @@ function describe(history: History, records: ElementRecords, element: number, ki
       const known = operation(records.known);
       const missed = operation(records.lastMissed);
       const ago = timeApart(missed.callTime - known.returnTime, 'earlier');
+      const add = ofAdd === '' ? undefined : operation(records.add);
+      const outcome =
+        add?.outcome === 'ok' && add.return > missed.call
+          ? ` Its ${add.f} was still in progress, and was acknowledged${atTime(add.returnTime)}.`
+          : ofAdd;
       return anomaly(
         'stale',
         [known, missed, operation(records.lastFound)],
-        phrase`${subject(missed)} read${keyPhrase(missed)}${atTime(missed.callTime)} and did not find ${value}, although ${clientName(known)}’s ${describeEvidence(known, value)} had completed ${ago}.${ofAdd}`,
+        phrase`${subject(missed)} read${keyPhrase(missed)}${atTime(missed.callTime)} and did not find ${value}, although ${clientName(known)}’s ${describeEvidence(known, value)} had completed ${ago}.${outcome}`,
       );
     }
     case 'duplicated': {

@@ -240,6 +240,28 @@ test.each([
   },
 );
 
+test.each([
+  ['before', ['found', 'acknowledged', 'missed'], / Its add was acknowledged at /],
+  ['after', ['found', 'missed', 'acknowledged'], / Its add was still in progress, and was acknowledged at /],
+] as const)('a stale read says that the add was acknowledged %s the read began', (_, steps, explanation) => {
+  const read = (value: number[]) => [
+    { process: 1, type: 'invoke', f: 'read' } as const,
+    { process: 1, type: 'ok', f: 'read', value } as const,
+  ];
+  const eventsOf = {
+    found: read([1]),
+    missed: read([]),
+    acknowledged: [{ process: 0, type: 'ok', f: 'add' } as const],
+  };
+  const events = [
+    { process: 0, type: 'invoke', f: 'add', value: 1 } as const,
+    ...steps.flatMap((step) => [...eventsOf[step]]),
+    ...eventsOf.found,
+  ].map((event, index) => ({ ...event, key: 's', index, time: index * 1e6 }));
+  const { anomalies } = setFull().check(tabulate(events).history, unlimited()) as Verdict;
+  expect(anomalies[0]?.explanation).toMatch(explanation);
+});
+
 test('the example of lost acknowledged writes is one of them, although a write of unknown outcome was lost too', () => {
   const { extents = [] } = judge('+1? {1} +2 {}');
   expect(extents[0]).toMatchObject({ affected: 1, of: 'acknowledged writes' });
