@@ -20,11 +20,18 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    signature: ['register/linearizable/stale read', 'register without faults/linearizable/stale read'],
+    signature: [
+      ...staleReadsIn('register', 'set'),
+      'register without faults/linearizable/stale read',
+      'set without faults/set-full/stale',
+    ],
     reason: 'A secondary can show a write while the primary is still committing it.',
     issue: 'findings/mysql-secondary-ahead.sh',
     // The stale read contradicts another read, and not an acknowledged write.
-    when: { options: { consistency: ['before-and-after'] }, message: ['had already read'] },
+    when: {
+      options: { consistency: ['before-and-after'] },
+      message: ['had already read', 'Its add was still in progress', 'Its add was never acknowledged'],
+    },
   },
   {
     signature: NO_RECOVERY,
