@@ -22,6 +22,7 @@ export const known: readonly KnownProblem[] = [
     reason: 'A node does not sync the cluster layout, so a power failure of all nodes can erase it.',
     issue: 'findings/garage-forgotten-layout.sh',
     when: {
+      options: { installation: ['fresh'] },
       after: ['power-failure', 'torn-writes', 'lost-names'],
       message: ['Layout not ready', 'it has lost the layout of the cluster'],
     },
