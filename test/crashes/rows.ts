@@ -105,6 +105,20 @@ export const CRASH_ROWS: readonly CrashRow[] = [
     says: /^n1 crashed with signal SIGBUS/,
   },
   {
+    about: 'The node uses the null pointer that a failed allocation returned',
+    troubles: 'buffer,unchecked-allocation',
+    nemesis: 'out-of-memory',
+    verdict: 'violation',
+    says: /^n1 crashed with signal SIGSEGV/,
+  },
+  {
+    about: 'The node needs 2 MB of stack after an allocation has failed, and then exits with an error',
+    troubles: 'buffer',
+    nemesis: 'out-of-memory',
+    verdict: 'pass',
+    says: /n1 stopped with exit code 1 because of out-of-memory/,
+  },
+  {
     about: 'The node exits with an error after a failed write, and its log is full of alarming words',
     troubles: 'alarming-log',
     nemesis: 'disk-error',

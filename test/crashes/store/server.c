@@ -71,6 +71,19 @@ static void save(const char *verb, const char *key, const char *value)
     exit(1);
 }
 
+/* Needs more memory than the fault `out-of-memory` ever leaves. */
+static void use_buffer(void)
+{
+    char *volatile buffer = malloc(128 << 20);
+
+    if (has("unchecked-allocation")) *buffer = 1;
+    if (buffer) return free(buffer);
+    while ((buffer = malloc(1 << 16))) continue;
+    memset(alloca(2 << 20), 1, 2 << 20);
+    fputs("fatal: cannot allocate a buffer\n", stderr);
+    exit(1);
+}
+
 static void compact(void) { nothing->next = NULL; }
 
 static void shut_down(int signal)
@@ -84,6 +97,7 @@ static const char *serve(const char *verb, const char *key, const char *value)
     static int requests, reads, pushes, additions;
 
     requests += has("early") ? 20 : 1;
+    if (has("buffer")) use_buffer();
     if (has("assert")) assert(requests < 400);
     if (has("null") && !strcmp(verb, "put") && requests > 150) compact();
     if (has("bus") && !strcmp(verb, "put") && requests > 150) read_mapped_file();
