@@ -55,6 +55,13 @@ export const known: readonly KnownProblem[] = [
   {
     signature: EXITS,
     reason:
+      'A snapshot can refer to an ACL that it does not contain, and the server then never starts again.',
+    issue: 'https://issues.apache.org/jira/browse/ZOOKEEPER-4846',
+    when: { message: ['Failed to fetch acls for'] },
+  },
+  {
+    signature: EXITS,
+    reason:
       'A server does not sync its snapshots, so it may never start again after a power failure soon after its first start.',
     issue: 'docs/results/bugs-found.md#new',
     when: {
