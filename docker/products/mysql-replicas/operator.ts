@@ -155,7 +155,7 @@ export class Operator {
       const isUninformed = this.#uninformed.has(node);
       if (isUninformed) {
         await detach(query, number);
-        if (this.#diverged.has(node)) await this.#empty(query);
+        if (this.#diverged.has(node)) await this.#empty(node, query, context.signal);
         await query(this.#replication.follow(this.#primary.address('sql')));
         this.#diverged.delete(node);
         this.#uninformed.delete(node);
@@ -174,7 +174,7 @@ export class Operator {
    * Erases a server's data so that it can copy everything again. This works because the primary's binary log contains
    * every transaction since the start.
    */
-  async #empty(query: Query): Promise<void> {
+  async #empty(node: Node, query: Query, signal: AbortSignal): Promise<void> {
     for (const sql of [
       'SET sql_log_bin = 0',
       'DROP TABLE IF EXISTS test.registers',
@@ -184,6 +184,9 @@ export class Operator {
     // Disconnect the clients. Otherwise, a client that had just found this server sufficiently up to date for its
     // session could go on to read from the emptied database.
     await disconnectClients(query);
+    // The server does not sync the directory of its binary logs. If a power failure brought back the old ones, it would skip
+    // their transactions, including the one that creates the table.
+    await node.exec?.(['sync', 'database'], signal);
   }
 
   async #at<T>(node: Node, { signal }: SystemContext, act: (query: Query) => Promise<T>): Promise<T> {

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { NotApplied, type Runtime, type System } from '../../../../harness/index.ts';
+import { NotApplied, type Node, type Runtime, type System } from '../../../../harness/index.ts';
 import { testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import { realTime } from '../../../../harness/support/time-real.ts';
 import sessions from '../../../../workloads/sessions.ts';
@@ -7,9 +7,13 @@ import { queryOnce } from '../../../shared/mysql/mysql-session.ts';
 import { inSession, newSession, testSessionTokens } from '../../../shared/testing/sessions.ts';
 import { ADMIN } from '../operator.ts';
 
-/** Defines the tests for MySQL or MariaDB with asynchronous replication on the given runtime. */
-export function replicasConformance(system: System, runtime: Runtime): void {
-  const product = testCluster(system, runtime, { size: 3 });
+/**
+ * Defines the tests for MySQL or MariaDB with asynchronous replication on the given runtime.
+ *
+ * @param failingDisks Whether to test a power failure as well. The runtime must have the capability `disk`.
+ */
+export function replicasConformance(system: System, runtime: Runtime, failingDisks = false): void {
+  const product = testCluster(system, runtime, { size: 3, failingDisks });
   const settings = { options: {}, bug: undefined, runtime: runtime.name };
   const context = { settings, time: realTime(), signal: new AbortController().signal };
   testSessionTokens(product);
@@ -35,7 +39,7 @@ export function replicasConformance(system: System, runtime: Runtime): void {
     expect(answer).toEqual(system.name === 'mariadb-replicas' ? kept : expect.any(NotApplied));
   });
 
-  test('a replica that restarts during a failover does not return to the old primary', async () => {
+  test('servers that restart during a failover neither return to the old primary nor to its log', async () => {
     const replica = product.node('n3');
     const status = () => queryOnce(ADMIN, replica, 'SHOW REPLICA STATUS', context);
     // The operator pauses after it has stopped the replicas, so that the old primary gets ahead of them.
@@ -51,5 +55,24 @@ export function replicasConformance(system: System, runtime: Runtime): void {
     await expect(failover).rejects.toThrow(Error);
     await replica.start();
     expect(await until(() => status().catch(() => undefined))).toEqual([]);
+    if (!failingDisks) return;
+
+    // The old primary has been emptied, and has copied nothing yet. A power failure must not bring back its binary log,
+    // because it would then skip the transactions in that log.
+    const former = product.node('n2');
+    await former.kill();
+    await former.disk?.crash({ pages: 0, names: 0 });
+    await former.start();
+    for (const node of [replica, former])
+      await until(() =>
+        system.repair?.(node, context).then(
+          () => true,
+          () => false,
+        ),
+      );
+    await product.waitUntilReady(former);
+    const rowsAt = (node: Node) =>
+      queryOnce(ADMIN, node, 'SELECT * FROM test.registers ORDER BY name', context);
+    expect(await rowsAt(former)).toEqual(await rowsAt(replica));
   });
 }
