@@ -204,6 +204,17 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
+    signature: '*/crash',
+    reason:
+      'A server can lose the Raft log of a consumer without any disk fault, and then disables JetStream.',
+    issue: 'docker/products/nats/README.md#known-problems',
+    when: {
+      versions: ['2.9.10'],
+      message: ['JetStream Shutdown'],
+      printed: ['Critical write error: error opening msg block file'],
+    },
+  },
+  {
     signature: NO_RECOVERY,
     reason: 'After faults, a server may stop answering its health check. The cause is unknown.',
     issue: 'docker/products/nats/README.md#known-problems',
