@@ -4,6 +4,7 @@ import { debianImage } from '../../shared/install/debian-image.ts';
 import { leadersAmong } from '../../shared/clients/http-api.ts';
 import { ConsulApi } from './api.ts';
 import { clients } from './clients.ts';
+import { known } from './known.ts';
 import { watchClient } from './watch.ts';
 
 /**
@@ -15,6 +16,7 @@ const REQUEST_TIMEOUT_MS = 1_000;
 export default defineSystem({
   name: 'consul',
   about: 'Consul from Debian’s packages: a key-value store, replicated by Raft',
+  known,
   readySeconds: 60,
   failStops: OF_HASHICORP_RAFT,
   ports: { http: 8500, server: 8300, gossip: 8301 },
