@@ -64,7 +64,7 @@ export function replicasConformance(system: System, runtime: Runtime, failingDis
     await former.disk?.crash({ pages: 0, names: 0 });
     await former.start();
     for (const node of [replica, former])
-      await until(() =>
+      await until(async () =>
         system.repair?.(node, context).then(
           () => true,
           () => false,
