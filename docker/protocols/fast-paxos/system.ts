@@ -13,7 +13,7 @@ export default kitSystem({
   progress: 'clean failures',
   // Paxos does not bound the time for which two proposers can interrupt each other.
   expectedErrors: [/no value was chosen within/],
-  // Such duels happen without faults too, and the short stretch before the first fault may happen to have none.
+  // They do so even without faults, so the first seconds of a test do not show how fast the protocol normally is.
   limits: { slowdown: 'any' },
   clients: [kitClient(consensus)],
 });
