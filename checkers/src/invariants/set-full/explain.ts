@@ -24,9 +24,8 @@ function describe(history: History, records: ElementRecords, element: number, ki
   const operation = (column: readonly number[]): Operation => history.operation(row(column));
   // If the element's presence was first proved by a read, also describe the outcome of its add. The user can then tell
   // whether the system lost an acknowledged write, or a write that it never acknowledged.
-  const ofAdd = [NONE, row(records.known)].includes(row(records.add))
-    ? ''
-    : describeAdd(operation(records.add));
+  const itsAdd = [NONE, row(records.known)].includes(row(records.add)) ? undefined : operation(records.add);
+  const ofAdd = itsAdd ? describeAdd(itsAdd) : '';
   switch (kind) {
     case 'lost': {
       const known = operation(records.known);
@@ -50,10 +49,9 @@ function describe(history: History, records: ElementRecords, element: number, ki
       const known = operation(records.known);
       const missed = operation(records.lastMissed);
       const ago = timeApart(missed.callTime - known.returnTime, 'earlier');
-      const add = ofAdd === '' ? undefined : operation(records.add);
       const outcome =
-        add?.outcome === 'ok' && add.return > missed.call
-          ? ` Its ${add.f} was still in progress, and was acknowledged${atTime(add.returnTime)}.`
+        itsAdd?.outcome === 'ok' && itsAdd.return > missed.call
+          ? ` Its ${itsAdd.f} was still in progress, and was acknowledged${atTime(itsAdd.returnTime)}.`
           : ofAdd;
       return anomaly(
         'stale',
