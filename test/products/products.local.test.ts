@@ -46,7 +46,7 @@ const unlessDisks = failingDisks ? '' : ' (skipped: disks cannot fail on this ma
 
 const suites: readonly Suite[] = [
   ['mysql', mysqlConformance, needs('mysqld')],
-  ['mysql-replicas', (on) => replicasConformance(mysqlReplicas, on, true), needs('mysqld')],
+  ['mysql-replicas', (on) => replicasConformance(mysqlReplicas, on, failingDisks), needs('mysqld')],
   ['etcd', etcdConformance, needs('etcd')],
   ['etcd with sessions', etcdSessions, needs('etcd')],
   ['rabbitmq', (on) => rabbitmqConformance(on, { size: 3 }), needs('/usr/lib/rabbitmq')],

@@ -39,7 +39,7 @@ export function replicasConformance(system: System, runtime: Runtime, failingDis
     expect(answer).toEqual(system.name === 'mariadb-replicas' ? kept : expect.any(NotApplied));
   });
 
-  test('servers that restart during a failover neither return to the old primary nor to its log', async () => {
+  test('servers that restart during a failover return neither to the old primary nor to its log', async () => {
     const replica = product.node('n3');
     const status = () => queryOnce(ADMIN, replica, 'SHOW REPLICA STATUS', context);
     // The operator pauses after it has stopped the replicas, so that the old primary gets ahead of them.
