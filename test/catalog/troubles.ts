@@ -264,6 +264,17 @@ export const TROUBLES: readonly Trouble[] = [
     'After a restart, a rate limit refuses eleven of twelve requests, however slowly they come.',
   ),
   doubts('crawls', RESTARTS, /the response took/, 'After a restart, every request takes 2 s for good.'),
+  doubts(
+    'often-crawls',
+    { ...RESTARTS, ...LATE_FAULT },
+    /the response took/,
+    'After a restart, every fifth request takes 2 s for good.',
+  ),
+  passes(
+    'stalls-at-times',
+    { ...CALM, time: '34s', clients: 60, rate: 30 },
+    'All requests wait during the last 2.5 s of every 11 s, but the control ends before the first of these stalls.',
+  ),
   passes('cold-cache', RESTARTS, 'Every request takes 2 s for the first 20 s after a restart.'),
   doubts(
     'abandons-jobs',

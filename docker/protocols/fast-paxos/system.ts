@@ -13,7 +13,5 @@ export default kitSystem({
   progress: 'clean failures',
   // Paxos does not bound the time for which two proposers can interrupt each other.
   expectedErrors: [/no value was chosen within/],
-  // They do so even without faults, so the first seconds of a test do not show how fast the protocol normally is.
-  limits: { slowdown: 'any' },
   clients: [kitClient(consensus)],
 });

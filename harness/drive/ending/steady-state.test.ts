@@ -55,6 +55,29 @@ test.for<[string, Behavior, Behavior, RegExp | undefined]>([
   expect(steady.declineIn(steady.since(0))?.what).toEqual(expected && expect.stringMatching(expected));
 });
 
+/** Tells whether a call is slow. It is given the time of the invocation in seconds, and the number of the call. */
+type Slowness = (call: { readonly at: number; readonly i: number; readonly node: string }) => boolean;
+
+test.for<[string, Slowness, boolean]>([
+  ['stalls are further apart than the control is long', ({ at }) => at % 8 > 6, false],
+  ['stalls are closer together than that', ({ at }) => at % 5 > 3.5, true],
+  ['every tenth call is slow', ({ i }) => i % 10 === 0, true],
+  ['one node is slow for every third call', ({ i }) => i % 9 === 0, true],
+  ['a rare kind of call is always slow', ({ i }) => i % 600 === 0, true],
+])('whether slow answers are a decline if %s', ([, isSlow, expected]) => {
+  const steady = new SteadyState({ hadFaults: () => false, healedAt: () => -Infinity });
+  const calls = Array.from({ length: 12_000 }, (_, i): EndedCall => {
+    const [node, invokedAt] = [`n${(i % 3) + 1}`, i * 1e7];
+    const endedAt = invokedAt + (i >= 200 && isSlow({ at: i / 100, i, node }) ? 2e9 : 1e6);
+    const name = i % 600 === 0 ? 'report' : 'write';
+    return { name, node, invokedAt, endedAt, ending: 'answer', access: 'write' };
+  });
+  for (const call of calls.toSorted((a, b) => a.endedAt - b.endedAt)) steady.add(call);
+  expect(steady.declineIn(steady.since(10e9))?.message).toBe(
+    expected ? 'the response took 2000 ms' : undefined,
+  );
+});
+
 test('a stretch goes back until it has enough operations, but never to before the healing', () => {
   const steady = counted(works, works);
   const sizes = [steady.since(8e9), steady.since(8e9, 150, 0), steady.since(8e9, 500, 7e9), steady.since(0)];

@@ -14,7 +14,7 @@ const RISE = { share: 0.05, odds: 4 };
 const BRIEF = { ns: 2e9, kept: 0.25 };
 /** A rise counts if chance explains it with less than this probability, or if no call at all was answered. */
 const SUSPICIOUS = 0.02;
-/** An answer counts as a failure if it takes this long, and this many times as long as the slowest one of the control. */
+/** An answer is slow if it takes this long, and this many times as long as the slowest one of the control. */
 const SLOW = { ns: 1e9, factor: 2 };
 /** Calls are counted in slices of time, and only the latest slices are kept. */
 const SLICES = { ns: 1e8, most: 2000 };
@@ -81,6 +81,35 @@ export class Stretch {
   }
 }
 
+type SlowAnswer = Pick<EndedCall, 'name' | 'node' | 'invokedAt' | 'endedAt'>;
+
+/** The calls that ended in one slice of time. Its tallies count the slow answers as successes. */
+class Slice extends Stretch {
+  readonly slowAnswers: SlowAnswer[] = [];
+}
+
+/**
+ * Returns the slow answers that count as failures. One stall delays all the calls that are in progress, so slow answers come
+ * in bursts, and the control may simply have fallen between two of them. A slow answer is therefore excused if its node also
+ * served that kind of call in a calm period, which has as many operations as the control and no slow call in progress.
+ *
+ * @param slices the slices by their keys, beginning with the latest
+ */
+function unexcused(slices: readonly (readonly [number, Slice])[], control: Stretch): SlowAnswer[] {
+  const periods: Stretch[] = [];
+  // The time after the latest slow answer is not known to be calm, because a slow call may still be in progress.
+  let slowSince = Infinity;
+  for (const [key, slice] of slices) {
+    for (const { invokedAt } of slice.slowAnswers) slowSince = Math.min(slowSince, invokedAt);
+    if (slice.slowAnswers.length > 0) periods.push(new Stretch());
+    else if ((key + 1) * SLICES.ns <= slowSince) periods.at(-1)?.add(slice);
+  }
+  const calm = periods.filter(({ operations }) => operations >= control.operations);
+  const wasServed = ({ name, node }: SlowAnswer): boolean =>
+    calm.some(({ tallies }) => shareOf(tallies.get(name)?.get(node) ?? oneCall(true)) < 1);
+  return slices.flatMap(([, { slowAnswers }]) => slowAnswers).filter((answer) => !wasServed(answer));
+}
+
 /**
  * Counts how the calls of a run end. The first calls before any fault form the control, and the calls since the latest fault
  * can be compared with it. Adding a call takes constant time.
@@ -91,7 +120,7 @@ export class SteadyState {
   /** For each name, the duration of the slowest answer in the control. */
   readonly #slowest = new Map<string, number>();
   /** The calls since the faults were last healed, keyed by the slice in which they ended. */
-  readonly #slices = new Map<number, Stretch>();
+  readonly #slices = new Map<number, Slice>();
   /** All answers and undeclared refusals of the run. */
   readonly #whole = new Stretch();
   /** For each operation that has ever been answered, the time at which the latest call that has ended was invoked. */
@@ -141,7 +170,8 @@ export class SteadyState {
     const slice = this.#sliceOf(invokedAt, endedAt);
     if (slice === undefined) return;
     const isSlow = isAnswer && ns > SLOW.ns && ns > SLOW.factor * (this.#slowest.get(name) ?? Infinity);
-    slice.count(name, node, isSlow ? oneCall(true, `the response took ${Math.ceil(ns / 1e6)} ms`) : call);
+    if (isSlow) slice.slowAnswers.push({ name, node, invokedAt, endedAt });
+    slice.count(name, node, call);
     if (access) slice.operations++;
     this.#now = endedAt;
     if (key !== undefined) this.#addWrite(key, ending, call.message);
@@ -167,12 +197,12 @@ export class SteadyState {
     if (slice?.outages.failures) slice.outages = { ...slice.outages, failures: slice.outages.failures - 1 };
   }
 
-  #sliceOf(invokedAt: number, endedAt: number): Stretch | undefined {
+  #sliceOf(invokedAt: number, endedAt: number): Slice | undefined {
     if (invokedAt < this.#noticeHealing()) return undefined;
     const key = Math.floor(endedAt / SLICES.ns);
     if (this.#slices.has(key)) return this.#slices.get(key);
     if (this.#slices.size === SLICES.most) this.#slices.delete(Math.min(...this.#slices.keys()));
-    return this.#slices.set(key, new Stretch()).get(key);
+    return this.#slices.set(key, new Slice()).get(key);
   }
 
   #noticeHealing(): number {
@@ -185,9 +215,15 @@ export class SteadyState {
   since(from: number, operations = 0, earliest = from): Stretch {
     this.#noticeHealing();
     const stretch = new Stretch();
+    const slices: [number, Slice][] = [];
     for (const [key, slice] of [...this.#slices].toSorted(([a], [b]) => b - a)) {
       if ((key + 1) * SLICES.ns <= (stretch.operations < operations ? Math.min(from, earliest) : from)) break;
       stretch.add(slice);
+      slices.push([key, slice]);
+    }
+    for (const { name, node, invokedAt, endedAt } of unexcused(slices, this.#control)) {
+      const message = `the response took ${Math.ceil((endedAt - invokedAt) / 1e6)} ms`;
+      stretch.count(name, node, { calls: 0, failures: 1, message });
     }
     return stretch;
   }

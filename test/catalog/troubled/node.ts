@@ -216,6 +216,9 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
         throw new NotApplied('the rate limit is exceeded');
       if (wasRestarted && (trouble === 'crawls' || (trouble === 'cold-cache' && upMs() < 20_000)))
         await host.clock.sleep(2000);
+      if (trouble === 'often-crawls' && wasRestarted && random.below(5) === 0) await host.clock.sleep(2000);
+      if (trouble === 'stalls-at-times' && upMs() % 11_000 > 8500)
+        await host.clock.sleep(11_000 - (upMs() % 11_000));
       if (trouble === 'cancel-stays-dead' && wasRestarted && f === 'cancel') return false;
       if (trouble === 'stops-confirming' && wasRestarted && id === 'n3' && f === 'finish') return undefined;
       if (trouble === 'never-writes' && f !== 'read') throw new NotApplied('the store is read-only');
