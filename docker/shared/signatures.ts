@@ -9,6 +9,10 @@ export const NO_RECOVERY = ['*/recovery', '*/no verdict/recovery', '*/no verdict
 /** The signatures of a node that exits by itself. Which one applies depends on when it does. */
 export const EXITS = ['*/crash', ...NO_RECOVERY];
 
+/** Adds the signatures that the same anomalies have in a test without faults. Each signature must begin with a workload. */
+export const evenWithoutFaults = (...signatures: readonly string[]): string[] =>
+  signatures.flatMap((signature) => [signature, signature.replace('/', ' without faults/')]);
+
 /** The signatures by which the workload `sessions` shows a violation of causal consistency. */
 export const CAUSAL_ANOMALIES = ['missed write', 'overwritten value', 'conflicting orders'].map(
   (kind) => `sessions/causal/${kind}`,

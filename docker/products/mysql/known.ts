@@ -1,5 +1,5 @@
 import type { KnownProblem } from 'labrys';
-import { NO_RECOVERY, staleReadsIn } from '../../shared/signatures.ts';
+import { evenWithoutFaults, NO_RECOVERY, staleReadsIn } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
@@ -20,11 +20,7 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    signature: [
-      ...staleReadsIn('register', 'set'),
-      'register without faults/linearizable/stale read',
-      'set without faults/set-full/stale',
-    ],
+    signature: evenWithoutFaults(...staleReadsIn('register', 'set')),
     reason: 'A secondary can show a write while the primary is still committing it.',
     issue: 'findings/mysql-secondary-ahead.sh',
     // The stale read contradicts another read, and not an acknowledged write.

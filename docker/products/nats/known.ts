@@ -1,5 +1,5 @@
 import type { KnownProblem } from 'labrys';
-import { lostWritesIn } from '../../shared/signatures.ts';
+import { evenWithoutFaults, lostWritesIn } from '../../shared/signatures.ts';
 
 const NO_RECOVERY = ['*/recovery/no recovery', '*/no verdict/recovery', '*/no verdict/could not run'];
 const kindsOf = (check: string, ...kinds: readonly string[]): readonly string[] =>
@@ -37,10 +37,10 @@ const REPLAYED_PURGE = {
 
 export const known: readonly KnownProblem[] = [
   {
-    signature: ['register', 'register without faults'].flatMap((workload) => [
-      `${workload}/linearizable/lost update`,
-      `${workload}/linearizable/not linearizable`,
-    ]),
+    signature: evenWithoutFaults(
+      'register/linearizable/lost update',
+      'register/linearizable/not linearizable',
+    ),
     reason: 'Two updates can both succeed in replacing the same revision of a key.',
     issue: 'https://github.com/nats-io/nats-server/issues/4320',
     when: { versions: ['2.9.10'] },

@@ -1,9 +1,9 @@
 import type { KnownProblem } from 'labrys';
-import { NO_RECOVERY } from '../../shared/signatures.ts';
+import { evenWithoutFaults, NO_RECOVERY } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
-    signature: ['predicates/*/phantom', 'predicates without faults/*/phantom'],
+    signature: evenWithoutFaults('predicates/*/phantom'),
     reason: 'Serializable transactions that search a GiST index can miss each other’s inserts.',
     issue: 'findings/postgresql-gist-write-skew.sh',
     when: { options: { isolation: ['serializable'] }, forms: ['by-gist', 'by-r-tree'] },
