@@ -11,8 +11,9 @@
 #     trigger-oom-kill PID SPARE MS
 #                                 Limit the memory of PID's control group to its current usage plus SPARE bytes. Then
 #                                 allocate memory in the group until the kernel has killed the other processes, for at
-#                                 most MS milliseconds. -> ok killed|alive [COUNT], where COUNT is the group's number
-#                                 of OOM kills, if the group still exists
+#                                 most MS milliseconds. If the kernel kills only some of them, kill the rest.
+#                                 -> ok killed|alive [COUNT], where COUNT is the group's number of OOM kills, if the
+#                                 group still exists
 #
 # The commands refuse to act on a control group that this agent did not create. Any other group may contain other
 # processes, which the agent cannot even see if they are in another PID namespace.
@@ -25,6 +26,7 @@ use POSIX ();
 use constant PERIOD_US => 20_000;
 use constant MIB => 1 << 20;
 use constant DETACH => 2;
+use constant EXIT_SECONDS => 5;     # How long killed processes may take to leave their group.
 my ($MOUNT, $UNMOUNT, $MEMFD_CREATE) = (POSIX::uname())[4] eq 'x86_64' ? (165, 166, 319) : (40, 39, 279);
 my %mounts;             # Maps controllers to [mount point, handle that keeps our own mount alive].
 my %created;            # The paths of the control groups that this agent created.
@@ -135,17 +137,22 @@ sub trigger_oom_kill {
         }
         return 0;
     });
-    return when_ended($child, sub {
-        # Remove the memory limits, so that any surviving processes are not killed later.
+    my $kills = sub { eval { read_file("$group/$events") =~ /^oom_kill (\d+)/m } };
+    return when_ended($child, sub { (members($group) ? 'alive' : 'killed', $kills->()) }, sub {
+        my ($helper_ended) = @_;
+        return 1 unless $helper_ended || main::now() >= $end;
+        # The helper cannot keep to the deadline by itself, because it waits inside the kernel until there is memory.
+        # Removing the limits releases it, and also keeps any surviving processes from being killed later.
         eval { write_file("$group/$_", $is_v2 ? 'max' : -1) } for $max_swap, $max;
-        my ($killed) = eval { read_file("$group/$events") =~ /^oom_kill (\d+)/m };
-        return (members($group) ? 'alive' : 'killed', $killed // ());
-    # Keep waiting while the group has members, because the helper that allocates memory may be killed before the
-    # node's processes have exited.
-    }, sub { members($group) && main::now() < $end });
+        # The kernel may need seconds for each process, or may choose the helper before the last one. A container ends
+        # as a whole, so finish what the kernel has begun. One of the kills may be that of the helper.
+        kill 'KILL', grep { $_ > 0 } members($group) if (($kills->())[0] // 0) > 1;
+        return members($group) && main::now() < $end + EXIT_SECONDS;
+    });
 }
 
-# Returns the IDs of the processes in a control group, or an empty list if the group no longer exists.
+# Returns the IDs of the processes in a control group, or an empty list if the group no longer exists. A process of
+# another PID namespace may appear as 0.
 sub members {
     my ($group) = @_;
     return split /\n/, eval { read_file("$group/cgroup.procs") } // '';
@@ -226,7 +233,8 @@ sub run_in_group {
 }
 
 # Returns a task for the agent's event loop. The task waits until the child process has exited and `wait_longer`
-# returns false, and then passes the child's result to `respond`, which produces the agent's response.
+# returns false, and then passes the child's result to `respond`, which produces the agent's response. `wait_longer` is
+# called every 10 ms, with whether the child has exited.
 sub when_ended {
     my ($child, $respond, $wait_longer) = @_;
     my $ended;
@@ -235,7 +243,7 @@ sub when_ended {
         $task->{due} = main::now() + 0.01;
         $ended ||= waitpid($child->{pid}, POSIX::WNOHANG()) != 0;
         delete $helpers{ $child->{pid} } if $ended;
-        return if !$ended || $wait_longer && $wait_longer->();
+        return if $wait_longer && $wait_longer->($ended) || !$ended;
         sysread($child->{output}, my $result, 1000);
         die substr($result, 1) if ($result // '') =~ /^!/;
         return $respond->($result);

@@ -18,8 +18,8 @@ async function startAgent(): Promise<Agent> {
   return machine.agent;
 }
 
-function startProcess(): number {
-  const child = spawn('sleep', ['600']);
+function startProcess(script = 'exec sleep 600'): number {
+  const child = spawn('bash', ['-c', script]);
   const exited = once(child, 'exit');
   onTestFinished(async () => void (child.kill('SIGKILL') && (await exited)));
   return child.pid as number;
@@ -50,4 +50,13 @@ describe.skipIf(reason !== '')(`a control group is not limited${reason}`, () => 
       'may contain more than the node',
     );
   });
+});
+
+test.skipIf(reason !== '')(`an OOM kill also ends a process that the kernel spares${reason}`, async () => {
+  const agent = await startAgent();
+  // The kernel prefers the agent's helper to a small process that keeps restoring its own score.
+  const spared = 'while :; do echo 0 > /proc/self/oom_score_adj; done';
+  const pids = [startProcess(), startProcess(spared)] as const;
+  const group = managedGroup(agent, groupName('group-test', 'n1', pids[0]), async () => pids);
+  expect(await group.triggerOomKill()).toMatch(/^killed by the kernel/);
 });

@@ -9,8 +9,8 @@ import { type Agent, AgentRefusal } from '../agent.ts';
  */
 const SPARE_BYTES = 32 * 1024 * 1024;
 /**
- * How long to wait for the kernel's OOM killer to kill the node. This must be shorter than the agent's response
- * timeout.
+ * How long to wait for the kernel's OOM killer to kill the node. If it has killed only some of the node's processes by
+ * then, the agent kills the rest. This must be well below the agent's response timeout.
  */
 const OOM_TIMEOUT_MS = 8000;
 
