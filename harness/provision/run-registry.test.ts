@@ -13,9 +13,10 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { kubernetesMaintenance } from './kubernetes/maintenance.ts';
-import { localLeftovers, registerRun } from './run-registry.ts';
+import { localLeftovers, registerRun, takeLock } from './run-registry.ts';
 
 /** A temporary directory that every user can write to, like /tmp. */
 let shared: string;
@@ -133,4 +134,25 @@ test('a directory is not removed if a link now leads from its path to another on
   rmSync(join(results, 'run'));
   await found!.remove();
   expect(await runs()).toEqual([]);
+});
+
+test('a lock has one holder at a time, and leaves nothing behind', async () => {
+  const events: string[] = [];
+  const contend = async (): Promise<void> => {
+    await using _lock = await takeLock('x', new AbortController().signal, () => {});
+    events.push('(');
+    await sleep(20);
+    events.push(')');
+  };
+  await Promise.all(Array.from({ length: 4 }, contend));
+  expect(events.join('')).toBe('()()()()');
+  expect(await localLeftovers()).toEqual([]);
+});
+
+test('the wait for a lock can be interrupted, and does not hold up other locks', async () => {
+  const stop = new AbortController();
+  const interrupt = (): void => stop.abort(new Error('interrupted'));
+  await using _held = await takeLock('x', stop.signal, interrupt);
+  await using _other = await takeLock('y', stop.signal, interrupt);
+  await expect(takeLock('x', stop.signal, interrupt)).rejects.toThrow('interrupted');
 });

@@ -4,6 +4,7 @@ import { connect, createServer } from 'node:net';
 import type { Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { EnvironmentError } from '../errors.ts';
 import { isOwnFolder } from '../support/own-folder.ts';
 import type { Leftover } from '../runtime.ts';
@@ -31,6 +32,8 @@ const prefixOf = (kind: RegistryKind): string => `labrys-${kind}-`;
  * considered corrupt.
  */
 const unfinishedMs = 60_000;
+/** The longest delay between two attempts to take a lock. */
+const LOCK_RETRY_MS = 500;
 
 export interface Registration extends AsyncDisposable {
   /** A directory for files that are not needed after the run. It is removed together with the registration. */
@@ -165,12 +168,42 @@ export async function runsInProgress(): Promise<ReadonlySet<string>> {
   );
 }
 
+/**
+ * Takes a lock that all of the current user's processes on this machine share. It is released when the result is
+ * disposed of, or when the process dies. Rejects with the signal's reason if the signal is aborted during the wait.
+ *
+ * A contender registers first and then looks for others, so at least one of any two sees the other. It then withdraws,
+ * and tries again after a random delay.
+ *
+ * @param onWait called once, if the lock is not free
+ */
+export async function takeLock(
+  name: string,
+  signal: AbortSignal,
+  onWait: () => void,
+): Promise<AsyncDisposable> {
+  for (let attempt = 0; ; attempt++) {
+    signal.throwIfAborted();
+    {
+      await using resources = new AsyncDisposableStack();
+      resources.use(await registerRun({ run: name, folders: [] }));
+      const runs = await registeredRuns('local');
+      if (runs.filter(({ inUse, registration }) => inUse && registration?.run === name).length <= 1)
+        return resources.move();
+    }
+    if (attempt === 0) onWait();
+    await sleep(LOCK_RETRY_MS * Math.random());
+  }
+}
+
 async function readRun<Data extends RegisteredRun>(folder: string): Promise<FoundRun<Data> | undefined> {
   if (!isOwnFolder(folder)) return undefined;
   const inUse = await isAlive(socketOf(folder));
   const registration = await readRegistration<Data>(folder);
   if (registration === undefined) {
-    if (inUse || Date.now() - (await lstat(folder)).mtimeMs < unfinishedMs) return undefined;
+    // The run may have ended just now, and removed its directory.
+    const about = await lstat(folder).catch(() => undefined);
+    if (inUse || about === undefined || Date.now() - about.mtimeMs < unfinishedMs) return undefined;
     // The first file in every registration is the socket `alive`. If this directory contains only unrelated files, it
     // is not a registration, despite its name, and must be left alone.
     const names = await readdir(folder);

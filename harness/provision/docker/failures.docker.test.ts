@@ -113,6 +113,14 @@ describe.skipIf(!engine)(`errors of an engine${unless}`, () => {
     expect(builds()).toBe(before + 1);
   });
 
+  test('tests that need the same image at the same time build it once', async () => {
+    writeFileSync(join(folder, 'Dockerfile'), `FROM ${base}\nLABEL run=${run}\n`);
+    const ensure = (): Promise<void> =>
+      ensureImage(docker, imageOf(built()), (line) => void logged.push(line), new AbortController().signal);
+    await Promise.all([ensure(), ensure(), ensure()]);
+    expect(logged.filter(({ message }) => message === 'building image')).toHaveLength(1);
+  });
+
   test('an aborted build ends at once, and leaves no container', async () => {
     writeFileSync(join(folder, 'Dockerfile'), `FROM ${base}\nRUN echo ${run} && sleep 300\n`);
     const stop = new AbortController();

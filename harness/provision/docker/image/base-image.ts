@@ -5,7 +5,7 @@ import { chmod } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { EnvironmentError } from '../../../errors.ts';
-import { registerRun } from '../../run-registry.ts';
+import { registerRun, takeLock } from '../../run-registry.ts';
 import { dockerError, reasonOf } from '../engine/error.ts';
 import { followProgress, type ProgressLog } from '../engine/progress.ts';
 
@@ -30,6 +30,9 @@ export async function ensureBaseImage(
 ): Promise<string> {
   const present = await imageId(docker, image);
   if (present !== undefined) return present;
+  await using _lock = await lockImage(image, log, signal);
+  const provided = await imageId(docker, image);
+  if (provided !== undefined) return provided;
   const refusals: string[] = [];
   for (const provide of [pull, bootstrap]) {
     try {
@@ -45,6 +48,19 @@ export async function ensureBaseImage(
     hint: hintFor(image),
   });
 }
+
+/**
+ * Waits until no other test is pulling or building an image, and keeps the others from doing so until the result is
+ * disposed of. Two builds would give the image two IDs, and so every image that is based on it would be built twice too.
+ */
+export const lockImage = (image: string, log: ProgressLog, signal: AbortSignal): Promise<AsyncDisposable> =>
+  takeLock(`image ${image}`, signal, () =>
+    log({
+      message: 'waiting for image',
+      image,
+      progress: `waiting for another test to provide the image ${image}`,
+    }),
+  );
 
 export function hintFor(image: string): string {
   const elsewhere = `copy it from another machine (\`docker save ${image}\` there, \`docker load\` here)`;

@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { Readable } from 'node:stream';
 import { UsageError } from '../../../errors.ts';
 import type { ImageBuild, Recipe } from '../../../runtime.ts';
-import { imageId, ensureBaseImage } from './base-image.ts';
+import { imageId, ensureBaseImage, lockImage } from './base-image.ts';
 import { readContext } from './build-context.ts';
 import { openSession, usesBuildKit } from './buildkit.ts';
 import { dockerError, reasonOf } from '../engine/error.ts';
@@ -60,6 +60,8 @@ async function ensureBuilt(
     (build.bases ?? []).map((base) => ensureBaseImage(docker, base, log, signal)),
   );
   const context = readContext(build, bases);
+  if ((await inspect(docker, image))?.inputs === context.hash) return;
+  await using _lock = await lockImage(image, log, signal);
   const before = await inspect(docker, image);
   if (before?.inputs === context.hash) return;
   log({
