@@ -165,7 +165,7 @@ export const REASONS = {
     why: 'all simulated programs share one OpenSSL',
     instead: REAL_NODES,
     functions:
-      /^crypto\.(setEngine|\w+FipsCrypto|secureHeapUsed|SecureContext\.\w+Engine)|TLSWrap\.enableTrace/,
+      /^crypto\.(setEngine|\w+FipsCrypto|secureHeapUsed|SecureContext\.\w+Engine)|TLSWrap\.enableTrace|OpenSSLErrorForTesting$/,
   },
   privileges: {
     what: 'privilege changes',
@@ -213,12 +213,12 @@ export const REASONS = {
   unreviewed: {
     what: `a function of Node ${process.version} that has not been reviewed`,
     why: 'it might reach the real machine',
-    instead: 'Run Labrys with Node 24.',
+    instead: 'Run Labrys with Node 26.',
   },
   version: {
     what: `Node ${process.version}`,
     why: 'its bindings cannot be replaced',
-    instead: 'Run Labrys with Node 24.',
+    instead: 'Run Labrys with Node 26.',
   },
   nodeAccess: {
     what: 'a method that only real nodes have',

@@ -127,6 +127,25 @@ const cases = {
       [await fsp.rm('a/b', { recursive: true }), fs.rmSync('a', { recursive: true }), fs.existsSync('a')],
     ];
   },
+  async 'temporary files'() {
+    // The first releases of Node 26 do not have these functions.
+    if (fs.mkstemp === undefined) return [];
+    const first = fs.mkstempSync('t-');
+    const second = await new Promise((resolve) => fs.mkstemp('t-', (_, file) => resolve(file)));
+    const third = await fsp.mkstemp('t-');
+    for (const { fd } of [first, second]) {
+      fs.writeSync(fd, 'text');
+      fs.closeSync(fd);
+    }
+    await third.handle.writeFile('text');
+    await third.handle.close();
+    return [first, second, third].map(({ path }) => [
+      path.length,
+      fs.statSync(path).mode,
+      fs.readFileSync(path, 'utf8'),
+      fs.rmSync(path),
+    ]);
+  },
   async 'file handles and streams'() {
     const file = await fsp.open('handle', 'w+');
     await file.write('abcdef');

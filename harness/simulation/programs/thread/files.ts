@@ -184,8 +184,7 @@ type Operation = (...args: Internal[]) => Steps<unknown>;
 const operations: Readonly<Record<string, Operation>> = {
   open: (path: Path, flags: number, permissions: number) => open(path, modeOf(flags, permissions)),
   *openFileHandle(path: Path, flags: number, permissions: number) {
-    const fd = yield* open(path, modeOf(flags, permissions));
-    return { fd, getAsyncId: () => 0, close: () => promised(close(fd)), closeSync: () => runSync(close(fd)) };
+    return handleOf(yield* open(path, modeOf(flags, permissions)));
   },
   close,
   *read(fd: number, buffer: ArrayBufferView, offset: number, length: number, position: Position) {
@@ -293,11 +292,7 @@ const operations: Readonly<Record<string, Operation>> = {
       ? makeFolders(absolute(path), mode & ~process.umask())
       : atPath(['mkdir', absolute(path), mode & ~process.umask()], 'mkdir', path),
   mkdtemp: function* (prefix: Path, encoding: Encoding) {
-    const path =
-      textOf(prefix) +
-      Math.floor(fraction() * 36 ** 6)
-        .toString(36)
-        .padStart(6, '0');
+    const path = temporaryName(prefix);
     yield* atPath(['mkdir', absolute(path), 0o700], 'mkdtemp', path);
     return encoded(path, encoding);
   },
@@ -317,6 +312,26 @@ const operations: Readonly<Record<string, Operation>> = {
     return encoded(yield* atPath<string>(['realpath', absolute(path)], 'realpath', path), encoding);
   },
 };
+
+const temporaryName = (prefix: Path): string =>
+  textOf(prefix) +
+  Math.floor(fraction() * 36 ** 6)
+    .toString(36)
+    .padStart(6, '0');
+
+const handleOf = (fd: number): object => ({
+  fd,
+  getAsyncId: () => 0,
+  close: () => promised(close(fd)),
+  closeSync: () => runSync(close(fd)),
+});
+
+/** Implements `mkstemp`, whose promise resolves with a file handle, whereas its other forms produce a descriptor. */
+function* openTemporary(prefix: Path, encoding: Encoding, asHandle: boolean): Steps<unknown[]> {
+  const path = temporaryName(prefix);
+  const fd = yield* open(path, modeOf(O_RDWR | O_CREAT | O_EXCL, 0o600));
+  return [encoded(path, encoding), asHandle ? handleOf(fd) : fd];
+}
 
 const promised = <T>(steps: Steps<T>): Promise<T | undefined> =>
   new Promise((done, fail) =>
@@ -372,7 +387,7 @@ function* openFolder(path: Path): Steps<object> {
   return { read: (...args: unknown[]) => readNext(...args) ?? null, close: inAllForms(next) };
 }
 
-/** A job that reads or writes a whole file. Since Node 26, `readFile` and `writeFile` each run as a single job. */
+/** A job that reads or writes a whole file. `readFile` and `writeFile` each run as a single job. */
 class FileJob {
   declare ondone: (error: unknown, ...results: unknown[]) => void;
   readonly #steps: Steps<unknown[]>;
@@ -390,6 +405,9 @@ export const files: Replacements = {
   fs: () => ({
     ...Object.fromEntries(
       Object.entries(operations).map(([name, operation]) => [name, asNative(inAllForms(operation))]),
+    ),
+    mkstemp: asNative((prefix: Path, encoding: Encoding, request: unknown) =>
+      inAllForms(openTemporary)(prefix, encoding, request === nativeFiles.kUsePromises, request),
     ),
     // The module loader calls the next two functions for thousands of paths, so they have a fast path for real files.
     internalModuleStat(...args: string[]) {

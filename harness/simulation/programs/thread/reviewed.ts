@@ -16,14 +16,14 @@ const STREAM_METHODS = `readStart readStop shutdown useUserBuffer writev writeBu
 export const UNCHANGED: Readonly<Record<string, string>> = {
   async_context_frame: 'getContinuationPreservedEmbedderData setContinuationPreservedEmbedderData',
   async_wrap: `setupHooks setCallbackTrampoline pushAsyncContext popAsyncContext executionAsyncResource clearAsyncIdStack
-    queueDestroyAsyncId setPromiseHooks getPromiseHooks registerDestroyHook`,
+    queueDestroyAsyncId setPromiseHooks getPromiseHooks registerDestroyHook lazyExecutionAsyncResource`,
   blob: 'createBlob storeDataObject getDataObject revokeObjectURL concat',
   block_list: `SocketAddress(detail legacyDetail flowlabel) BlockList(addAddress addRange addSubnet check getRules addAddresses
     removeAddress removeRange removeSubnet checkString getSize clear)`,
   buffer: `atob btoa byteLengthUtf8 copy compare compareOffset fill indexOfBuffer indexOfNumber indexOfString copyArrayBuffer
     createUnsafeArrayBuffer getZeroFillToggle swap16 swap32 swap64 isUtf8 isAscii asciiSlice base64Slice base64urlSlice latin1Slice
     hexSlice ucs2Slice utf8Slice base64Write base64urlWrite hexWrite ucs2Write asciiWriteStatic latin1WriteStatic utf8WriteStatic
-    setDetachKey arrayBufferAlignedOffset`,
+    setDetachKey arrayBufferAlignedOffset byteLengthUtf8Fast stringLengthUtf8 isLatin1 mask`,
   builtins:
     'getCacheUsage compileFunction hasCachedBuiltins setInternalLoaders importBuiltinSourceTextModule',
   cares_wrap: `canonicalizeIP convertIpv6StringToBuffer strerror GetAddrInfoReqWrap GetNameInfoReqWrap QueryReqWrap
@@ -37,14 +37,15 @@ export const UNCHANGED: Readonly<Record<string, string>> = {
     ECDH(computeSecret getPublicKey getPrivateKey setPublicKey setPrivateKey) Hash(update digest) getHashes getCachedAliases
     oneShotDigest internalVerifyIntegrity Hmac(init update digest) Mac(update final) getMacs getCachedMacAliases
     KeyObjectHandle(init getSymmetricKeySize getAsymmetricKeyType checkEcKeyData export exportJwk initECRaw initEDRaw initJwk
-    keyDetail equals initPqcRaw initECPrivateRaw rawPublicKey rawPrivateKey exportECPublicRaw exportECPrivateRaw rawSeed getKeyType)
+    keyDetail equals initPqcRaw initECPrivateRaw rawPublicKey rawPrivateKey exportECPublicRaw exportECPrivateRaw rawSeed getKeyType
+    exportECPrivatePkcs8) isKeyAlgorithmAvailable getX509CertificateSnapshot parseX509Snapshot
     createNativeKeyObjectClass createCryptoKeyClass getCryptoKeySlots isCryptoKey getKeyObjectSlots isKeyObject getPqcKeyTypes
     Sign() Verify(init update verify) certVerifySpkac certExportPublicKey certExportChallenge timingSafeEqual getFipsCrypto
     getFipsCryptoGeneration setupFipsIndicatorChannel secureBuffer getOpenSSLSecLevelCrypto parseX509 parsePKCS12
     createX509CertificateClass isX509Certificate getBundledRootCertificates getCertificateCompressionAlgorithms
     SecureContext(init close addCACert addCRL enableTicketKeyCallback getCertificate getIssuer getMaxProto getMinProto getTicketKeys
     loadPKCS12 setAllowPartialTrustChain setCert setCertificateCompression setCipherSuites setCiphers setDHParam setECDHCurve setKey
-    setMaxProto setMinProto setOptions setSessionIdContext setSessionTimeout setSigalgs setTicketKeys)`,
+    setMaxProto setMinProto setOptions setSessionIdContext setSessionTimeout setSigalgs setTicketKeys useOwnCA)`,
   diagnostics_channel: 'getOrCreateChannelIndex linkNativeChannel notifyChannelActive notifyChannelInactive',
   encoding_binding: 'encodeInto encodeUtf8String decodeUTF8 decodeLatin1 toASCII toUnicode decodeWindows1252',
   errors: `setPrepareStackTraceCallback setGetSourceMapErrorSource setSourceMapsEnabled setMaybeCacheGeneratedSourceMap
@@ -52,7 +53,8 @@ export const UNCHANGED: Readonly<Record<string, string>> = {
   fs: 'FSReqCallback(cancel) getFormatOfExtensionlessFile legacyMainResolve',
   http2: `nghttp2ErrorString refreshDefaultSettings packSettings setCallbackFunctions Http2Session(altsvc destroy goaway hasPendingData
     localSettings origin receive refreshState remoteSettings request setGracefulClose setLocalWindowSize setNextStreamID
-    updateChunksSent) Http2Stream(${STREAM_METHODS} destroy id info priority pushPromise refreshState respond rstStream trailers)`,
+    updateChunksSent) Http2Stream(${STREAM_METHODS} destroy id info priority pushPromise refreshState respond rstStream trailers
+    consumeInbound)`,
   http_parser:
     'HTTPParser(close free remove execute finish initialize pause resume getCurrentBuffer consume unconsume) ConnectionsList()',
   icu: 'getStringWidth icuErrName transcode getConverter decode hasConverter',
@@ -69,9 +71,9 @@ export const UNCHANGED: Readonly<Record<string, string>> = {
     throwIfPromiseRejected setImportMetaResolveInitializer`,
   modules: `readPackageJSON getNearestParentPackageJSONType getNearestParentPackageJSON getPackageScopeConfig getPackageType
     parsePackageJSON setLazyPathHelpers enableCompileCache getCompileCacheDir flushCompileCache getCompileCacheEntry
-    saveCompileCacheEntry`,
+    saveCompileCacheEntry getRootPackageJSON`,
   options: `getCLIOptionsValues getCLIOptionsInfo getEmbedderOptions getEnvOptionsInputType getOptionsAsFlags
-    getNamespaceOptionsInputType`,
+    getNamespaceOptionsInputType parseNodeOptionsEnvVar`,
   performance: `setupObservers notify markBootstrapComplete installGarbageCollectionTracking removeGarbageCollectionTracking
     Histogram(add countBigInt exceedsBigInt minBigInt maxBigInt percentileBigInt percentiles percentilesBigInt subtract
     recordCorrected ksTest percentilesAt linearBuckets logBuckets meanCI welchTest mannWhitneyTest cohensD cliffsD percentileCI
@@ -113,6 +115,6 @@ export const UNCHANGED: Readonly<Record<string, string>> = {
   uv: 'errname getErrorMap getErrorMessage',
   v8: 'cachedDataVersionTag isStringOneByteRepresentation',
   wasm_web_api: 'setImplementation',
-  zlib: `crc32 Zlib${ZLIB_METHODS} BrotliEncoder${ZLIB_METHODS} BrotliDecoder${ZLIB_METHODS} ZstdCompress${ZLIB_METHODS}
+  zlib: `crc32 crc32c Zlib${ZLIB_METHODS} BrotliEncoder${ZLIB_METHODS} BrotliDecoder${ZLIB_METHODS} ZstdCompress${ZLIB_METHODS}
     ZstdDecompress${ZLIB_METHODS}`,
 };

@@ -69,9 +69,10 @@ function replaceCrypto(native: Internal): Record<string, unknown> {
     // Node calls this when `tls` is loaded, which `fetch` does even for plain HTTP.
     startLoadingCertificatesOffThread: () => {},
     RandomBytesJob: jobClass((buffer, offset: number, size: number) => () => {
-      fillRandomly(new Uint8Array(buffer.buffer ?? buffer, (buffer.byteOffset ?? 0) + offset, size));
+      randomFillSync(buffer, offset, size);
       return [undefined, undefined];
     }),
+    randomFillSync,
     SignJob: jobClass((...args) => {
       const [first, second] = [nativeWork('SignJob', args), nativeWork('SignJob', args)];
       return () => {
@@ -90,6 +91,10 @@ function replaceCrypto(native: Internal): Record<string, unknown> {
       return sameSignature<unknown>(sign.apply(this, args), sign.apply(twins.get(this), args));
     },
   };
+}
+
+function randomFillSync(buffer: Internal, offset: number, size: number): void {
+  fillRandomly(new Uint8Array(buffer.buffer ?? buffer, (buffer.byteOffset ?? 0) + offset, size));
 }
 
 function replaceCompressor(name: string, { init, writeSync }: Internal): [string, unknown][] {
