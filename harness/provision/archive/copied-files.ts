@@ -8,9 +8,9 @@ import { readTarFile, type TarFile } from './tar.ts';
  * archive.
  *
  * If one of the files is the running Node executable, this function makes sure that the copy will work at its
- * destination. The builds from nodejs.org need only libraries that every Debian system has, but other builds, such as
- * conda-forge's, need many more. For those, the executable and its libraries are placed in the directory
- * `PATH.libraries`, and `PATH` becomes a script that starts the executable with them.
+ * destination. The executable and its libraries are placed in the directory `PATH.libraries`, and `PATH` becomes a
+ * script that starts the executable with them. A build from nodejs.org gets only the libraries that a minimal Debian
+ * system lacks, such as libatomic. Other builds, such as conda-forge's, get all of theirs, including the loader.
  *
  * @param files Maps each destination path under `folder` to the file's path on this machine.
  * @param folder A prefix for the destination paths. It must be empty or end with a slash.
@@ -28,9 +28,6 @@ function nodeFiles(path: string): TarFile[] {
     throw new EnvironmentError(`${process.execPath} cannot be copied to the nodes because they run Linux`, {
       hint: 'Use an image that contains Node. Protocols built on the protocol kit also run with --runtime sim.',
     });
-  const program = readTarFile(path, process.execPath);
-  const variables = Object.entries(process.config.variables);
-  if (!variables.some(([name, value]) => name.startsWith('node_shared') && value === true)) return [program];
   // Debian's and Fedora's builds of Node load some of their own code from absolute paths at startup, so a copy would
   // not work.
   const { node_builtin_shareable_builtins: included } = process.config.variables as {
@@ -44,16 +41,25 @@ function nodeFiles(path: string): TarFile[] {
   const libraries = `${path}.libraries`;
   // Each line of ldd's output has the form `NAME => PATH (ADDRESS)`, or `PATH (ADDRESS)` for the loader itself.
   const found = execaSync('ldd', [process.execPath]).stdout.matchAll(/^\s*(?:(\S+) => )?(\/\S+) \(0x/gm);
-  const copies = [...found].map(([, name = 'loader', from = '']) =>
-    readTarFile(`${libraries}/${name}`, from),
+  const isSelfContained = !Object.entries(process.config.variables).some(
+    ([name, value]) => name.startsWith('node_shared') && value === true,
+  );
+  const copies = [...found].flatMap(([, name = 'loader', from = '']) =>
+    isSelfContained && ALWAYS_INSTALLED.test(name) ? [] : readTarFile(`${libraries}/${name}`, from),
   );
   return [
-    { path, mode: 0o755, content: Buffer.from(STARTER) },
-    { ...program, path: `${libraries}/node` },
+    { path, mode: 0o755, content: Buffer.from(isSelfContained ? DIRECT_STARTER : LOADER_STARTER) },
+    readTarFile(`${libraries}/node`, process.execPath),
     ...copies,
   ];
 }
 
-const STARTER = `#!/bin/sh
+const ALWAYS_INSTALLED = /^(loader$|lib(c|m|dl|rt|pthread|gcc_s|stdc\+\+)\.so)/;
+
+/** Runs the executable itself, so that `process.execPath` names it and a program can start other Node processes. */
+const DIRECT_STARTER = `#!/bin/sh
+LD_LIBRARY_PATH="\${LD_LIBRARY_PATH:+$LD_LIBRARY_PATH:}$0.libraries" exec "$0.libraries/node" "$@"
+`;
+const LOADER_STARTER = `#!/bin/sh
 exec "$0.libraries/loader" --library-path "$0.libraries" "$0.libraries/node" "$@"
 `;
