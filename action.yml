@@ -5,8 +5,8 @@ inputs:
     description: The arguments to pass to `labrys`, such as `test ./my-system.ts --model causal --nemesis partition --time 60s`
     default: nightly
   node-version:
-    description: The Node version to use (22.18 or later)
-    default: '24'
+    description: The Node version to use (26 or later)
+    default: '26'
 runs:
   using: composite
   steps:

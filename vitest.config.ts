@@ -34,9 +34,8 @@ const slow = ['**/*.slow.test.ts'];
 const simulated = ['{test/catalog,docker/protocols,docker/shared/local-first,nemesis}/**/*.slow.test.ts'];
 const never = ['**/node_modules/**', '**/dist/**', 'results/**'];
 
-// Node loads the sources itself, because the code that Vite generates takes longer to load and run. A few files are also
-// run on Node 22, which needs Vite because it lacks `using` declarations.
-const native = Number.parseInt(process.versions.node) >= 24 && {
+// Node loads the sources itself, because the code that Vite generates takes longer to load and run.
+const native = {
   experimental: { viteModuleRunner: false, nodeLoader: false },
   execArgv: [
     '--conditions=@labrys/source',

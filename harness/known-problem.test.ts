@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { covers, entriesOf, hasExpired, NO_VERDICT, withoutPrefix } from './known-problem.ts';
 
@@ -20,14 +20,14 @@ test.each([
   expect(covers({ signature }, found)).toBe(expected);
 });
 
-test('matching the prefix and the rest separately is the same as matching the whole signature', () => {
+test('matching the prefix and the rest separately is the same as matching the whole signature', async () => {
   const part = fc.constantFrom('a', 'b');
   const pattern = fc.tuple(
     fc.array(fc.constantFrom('a', 'b', '*'), { minLength: 1, maxLength: 2 }),
     fc.array(fc.constantFrom('a', '*', NO_VERDICT), { maxLength: 2 }),
   );
   const symptom = fc.tuple(fc.constantFrom('a', NO_VERDICT), part);
-  fc.assert(
+  await fc.assert(
     fc.property(pattern, fc.tuple(part, part), symptom, ([head, tail], prefix, name) => {
       const signature = [...head, ...(head.length === 2 ? tail : [])].join('/');
       const rest = withoutPrefix(signature, prefix.join('/'));

@@ -57,7 +57,7 @@ test('after any sequence of injections and heals, all nodes run and all links wo
     { maxLength: 8 },
   );
   await fc.assert(
-    fc.asyncProperty(fc.integer({ min: 1, max: 6 }), faults, async (size, steps) => {
+    fc.property(fc.integer({ min: 1, max: 6 }), faults, async (size, steps) => {
       const testbed = memoryTestbed(size);
       const { context } = faultContexts(testbed);
       const active: Injection[] = [];
@@ -107,7 +107,7 @@ test('link faults without effect are not confirmed, and the reason has the measu
 
 test('a disk fault does not replace another one, whose heal would then end both', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.integer(), fc.integer(), async (first, second) => {
+    fc.property(fc.integer(), fc.integer(), async (first, second) => {
       const { context } = faultContexts(memoryTestbed(3));
       const active = await slowDisk.inject(context(first), 'all');
       expect((await slowDisk.inject(context(second), 'all')).evidence.outcome).toBe('skipped');

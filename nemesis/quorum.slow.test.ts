@@ -35,8 +35,8 @@ const names = ['n1', 'n2', 'n3', 'n4', 'n5'] as const;
 const cuts = fc.subarray(allLinks(names));
 const some = fc.subarray([...names]);
 
-test('leavesMajority agrees with a brute-force search', () => {
-  fc.assert(
+test('leavesMajority agrees with a brute-force search', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 5 }), cuts, some, (size, cut, out) => {
       const nodes = names.slice(0, size);
       expect(leavesMajority(nodes, cut, new Set(out))).toBe(hasMajority(nodes, cut, new Set(out)));
@@ -44,13 +44,13 @@ test('leavesMajority agrees with a brute-force search', () => {
   );
 });
 
-test('if a fault disables only some of its nodes at a time, a majority must survive each combination', () => {
+test('if a fault disables only some of its nodes at a time, a majority must survive each combination', async () => {
   const outage = fc.record({
     nodes: some,
     maxNodes: fc.nat({ max: 3 }),
     cuts: fc.subarray(allLinks(names), { maxLength: 4 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(outage, { maxLength: 3 }), (unavailable) => {
       const survives = (
         left: readonly Required<Omit<Unavailable, 'intermittent'>>[],
@@ -140,7 +140,7 @@ async function run(
 test('with quorum `never`, concurrent faults always leave a majority', async () => {
   const runs = { overlapped: 0, lostOtherwise: 0 };
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.integer({ min: 3, max: 5 }),
       fc.array(step, { minLength: 3, maxLength: 10 }),
       async (size, steps) => {

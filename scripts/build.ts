@@ -1,5 +1,5 @@
 /**
- * Implements `npm run build [-- labrys | knossos-js]`, which compiles the packages for Node 22 and later into `dist`
+ * Implements `npm run build [-- labrys | knossos-js]`, which compiles the packages for Node 26 and later into `dist`
  * and `checkers/dist`. Both `npm pack` and `npm publish` run it.
  *
  * Each export keeps the path of its source, so `harness/index.ts` becomes `dist/harness/index.js`. Code that several
@@ -15,17 +15,6 @@ import { explorerScript } from '../harness/report/explorer/script.ts';
 import { binaryUrl } from '../harness/simulation/programs/thread/sqlite/binary.ts';
 
 const root = join(import.meta.dirname, '..');
-
-/**
- * Node 22 does not have `DisposableStack` and the other classes related to `using` declarations, so the build injects
- * replacements.
- */
-const disposableStacks = Object.fromEntries(
-  ['DisposableStack', 'AsyncDisposableStack', 'SuppressedError'].map((name) => [
-    name,
-    [join(root, 'harness/support/disposable-stacks.ts'), name] satisfies [string, string],
-  ]),
-);
 
 /**
  * Packages to exclude from the bundle. dockerode needs them only for its own BuildKit sessions, which Labrys does not use, and
@@ -76,7 +65,7 @@ async function build({ folder, sources, entries, assets, programs = [] }: Packag
     resolve: { conditionNames: ['@labrys/source', 'node', 'import', 'default'], alias: unused },
     external: (id, importer = '') =>
       ALWAYS_EXTERNAL.test(id) || (peers.some((peer) => peer.test(id)) && !BUNDLES_DRIVERS.test(importer)),
-    transform: { target: 'node22', inject: folder === root ? disposableStacks : {} },
+    transform: { target: 'node26' },
     plugins: [
       locations(join(folder, sources), new Set(files.map((file) => join(folder, file)))),
       explorer,
@@ -309,12 +298,6 @@ if (selected !== 'knossos-js') {
       '{harness/cli/templates/*,harness/kit/example}/*.{ts,mjs}',
     ],
   });
-  const polyfill = await rolldown({
-    input: 'core-js/proposals/explicit-resource-management',
-    cwd: root,
-    platform: 'node',
-  });
-  await polyfill.write({ file: join(root, 'dist/node-22.cjs'), format: 'cjs' });
   execaSync(process.execPath, ['--conditions=@labrys/source', join(root, 'scripts/schemas.ts')], {
     stdio: 'inherit',
   });

@@ -12,7 +12,7 @@ import {
   type LiteralType,
   type Type,
   type UnionType,
-} from 'typescript/unstable/sync';
+} from 'typescript/sync';
 import type { Schema } from '../harness/support/schema.ts';
 
 const root = join(import.meta.dirname, '..');
@@ -38,7 +38,7 @@ const MODULES = [
 
 const api = new API({ cwd: root });
 const tsconfig = join(root, 'tsconfig.json');
-const { program, checker } = api.updateSnapshot({ openProjects: [tsconfig] }).getProject(tsconfig)!;
+const { program, checker } = api.createSnapshot({ openProjects: [tsconfig] }).getConfiguredProject(tsconfig)!;
 
 const schemas: Record<string, Schema<unknown>> = {};
 const symbols = new Map<string, TypeScriptSymbol>();

@@ -159,7 +159,7 @@ test.each(Object.entries(specifications))(
   async (name, object) => {
     let compared = 0;
     await fc.assert(
-      fc.asyncProperty(histories(object.operation), async (history) => {
+      fc.property(histories(object.operation), async (history) => {
         const verdict = await object.checker.check(history, {
           deadline: Infinity,
           now: () => 0,

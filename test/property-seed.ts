@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { appendFileSync, readFileSync } from 'node:fs';
-import { configureGlobal, defaultReportMessage, readConfigureGlobal, type RunDetails } from 'fast-check';
+import { configureGlobal, installGlobalPlugin, readConfigureGlobal, type RunDetails } from 'fast-check';
 import { afterEach, beforeAll, beforeEach, expect, type RunnerTask } from 'vitest';
 
 /**
@@ -35,11 +35,9 @@ if (tally !== undefined) {
 
   /** The number of cases that the running test has tried with its present seed, and its errors with earlier seeds. */
   const running = { cases: 0, errors: 0 };
-  const reporter = (details: RunDetails<unknown>): void => {
-    running.cases += details.numRuns;
-    if (details.failed) throw new Error(defaultReportMessage(details), { cause: details.errorInstance });
-  };
-  configureGlobal({ ...readConfigureGlobal(), reporter });
+  installGlobalPlugin(() => ({
+    onAllRunsComplete: ({ numRuns }: RunDetails<unknown>) => void (running.cases += numRuns),
+  }));
 
   const passed = new Set(
     readFileSync(tally, 'utf8')

@@ -10,7 +10,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { inflateRawSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { tabulate, type History, type HistoryEvent, type Operation } from 'knossos-js';
 import { printJson } from 'knossos-js/results';
 import { expect, test } from 'vitest';
@@ -166,5 +166,5 @@ test.each(pictures)('$checker: the report of "$caption" changes in its names onl
 
 test('that holds for every choice of the names', async () => {
   const names = fc.shuffledSubarray(NAMES, { minLength: NAMES.length });
-  await fc.assert(fc.asyncProperty(fc.constantFrom(...pictures), names, expectOnlyNamesToChange));
+  await fc.assert(fc.property(fc.constantFrom(...pictures), names, expectOnlyNamesToChange));
 });

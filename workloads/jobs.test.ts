@@ -4,8 +4,8 @@ import { seeded } from '../harness/random.ts';
 import type { OperationGenerator } from '../harness/workload.ts';
 import jobs, { type JobsOps } from './jobs.ts';
 
-test('however rare cancels are, a waiting job is canceled until that has succeeded once', () => {
-  fc.assert(
+test('however rare cancels are, a waiting job is canceled until that has succeeded once', async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.nat(3), (seed, refusals) => {
       const random = seeded(seed);
       const options = { ...jobs.defaults, delay: 1000, cancel: Number.MIN_VALUE };

@@ -60,7 +60,7 @@ test('the checker agrees with brute force, also with unknown outcomes', async ()
   const options = { ...queue.defaults, queues: 1 };
   const [checker] = queue.checkers(options, []);
   await fc.assert(
-    fc.asyncProperty(fc.nat(1e6), flaws, fc.integer({ min: 2, max: 5 }), async (seed, flaw, every) => {
+    fc.property(fc.nat(1e6), flaws, fc.integer({ min: 2, max: 5 }), async (seed, flaw, every) => {
       const settings = { seed, operations: 8, clients: 3, lost: 0.25, reads: [] };
       const events = simulate(queue.main(options, seeded(seed)), queues(flaw, every), settings);
       const { history } = readJsonl<QueueOps>(events.map((event) => `${printEvent(event)}\n`).join(''));

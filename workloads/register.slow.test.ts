@@ -84,8 +84,8 @@ function invocations(seed: number, overrides: Partial<RegisterOptions>, operatio
   );
 }
 
-test('written values are unique for any keys', () => {
-  fc.assert(
+test('written values are unique for any keys', async () => {
+  await fc.assert(
     fc.property(fc.integer(), options, (seed, overrides) => {
       const proposed = invocations(seed, overrides).flatMap(({ f, value }) =>
         f === 'write' ? [value] : f === 'cas' ? [(value as readonly [number, number])[1]] : [],
@@ -96,8 +96,8 @@ test('written values are unique for any keys', () => {
   );
 });
 
-test('the number of writes per key is limited by its lifetime', () => {
-  fc.assert(
+test('the number of writes per key is limited by its lifetime', async () => {
+  await fc.assert(
     fc.property(fc.integer(), options, (seed, overrides) => {
       const changes = new Map<unknown, number>();
       for (const { f, key } of invocations(seed, overrides))

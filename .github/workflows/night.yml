@@ -24,7 +24,7 @@ jobs:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }
       - uses: actions/setup-node@v5
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: FC_SEEDS=30 FC_RUNS=10 npm run fuzz
   false-alarms:
     runs-on: ubuntu-latest
@@ -33,5 +33,5 @@ jobs:
       - uses: actions/checkout@v5
         with: { persist-credentials: false }
       - uses: actions/setup-node@v5
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npm run false-alarms

@@ -10,7 +10,7 @@ jobs:
     steps:
       - uses: actions/checkout@v5
       - uses: actions/setup-node@v5
-        with: { node-version: 24 }
+        with: { node-version: 26 }
       - run: npm ci --ignore-scripts && npm pack ./checkers .
       - uses: actions/upload-artifact@v4
         with: { name: packages, path: '*.tgz' }
@@ -20,7 +20,6 @@ jobs:
       fail-fast: false
       matrix:
         os: [ubuntu-latest, macos-latest, windows-latest]
-        node: [22, 24]
     runs-on: ${{ matrix.os }}
     timeout-minutes: 15
     defaults: { run: { shell: bash } }
@@ -28,7 +27,7 @@ jobs:
       - uses: actions/checkout@v5
         with: { path: labrys }
       - uses: actions/setup-node@v5
-        with: { node-version: '${{ matrix.node }}' }
+        with: { node-version: 26 }
       - uses: actions/download-artifact@v5
         with: { name: packages }
       - run: echo '{}' > package.json && npm install ./*.tgz && npx labrys --version

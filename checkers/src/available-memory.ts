@@ -1,4 +1,4 @@
-/** Returns the memory that this process can still use, in bytes, or `undefined` in browsers and before Node 20.13. */
+/** Returns the memory that this process can still use, in bytes, or `undefined` in browsers. */
 export function availableMemory(): number | undefined {
   const { process } = globalThis as { readonly process?: { availableMemory?(): number } };
   return process?.availableMemory?.();

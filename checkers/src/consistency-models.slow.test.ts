@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { check } from './check.ts';
 import {
@@ -59,7 +59,7 @@ test('no history satisfies a model and violates one that it implies', async () =
   const models = MODEL_NAMES.filter((model) => model !== 'convergence');
   const violated = new Set<string>();
   await fc.assert(
-    fc.asyncProperty(histories, async (events) => {
+    fc.property(histories, async (events) => {
       const valid = new Map<string, unknown>();
       for (const model of models)
         valid.set(model, (await check(events as AnyHistory, checkersOf([model])[0])).valid);

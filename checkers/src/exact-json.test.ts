@@ -19,8 +19,8 @@ const values = fc.letrec((tie) => ({
   ),
 })).value;
 
-test('whole numbers of any size are read as they were printed', () => {
-  fc.assert(
+test('whole numbers of any size are read as they were printed', async () => {
+  await fc.assert(
     fc.property(values, fc.constantFrom(0, 2), (value, indent) => {
       expect(parseJson(printJson(value, indent))).toEqual(value);
     }),
@@ -28,8 +28,8 @@ test('whole numbers of any size are read as they were printed', () => {
   );
 });
 
-test('without large numbers, JSON is printed and read as usual', () => {
-  fc.assert(
+test('without large numbers, JSON is printed and read as usual', async () => {
+  await fc.assert(
     fc.property(fc.jsonValue(), fc.constantFrom(0, 2), (value, indent) => {
       expect(printJson(value, indent)).toBe(JSON.stringify(value, null, indent));
     }),

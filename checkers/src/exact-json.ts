@@ -33,22 +33,14 @@ export function parseJson(text: string): unknown {
   return hasLongNumber(text) ? parseLongNumbers(text, longDecimal) : value;
 }
 
-/** Node 22 and later provide `JSON.rawJSON`, but TypeScript's library does not declare it. */
-const { rawJSON, isRawJSON } = JSON as {
-  readonly rawJSON?: (text: string) => unknown;
-  readonly isRawJSON?: (value: unknown) => value is { readonly rawJSON: string };
-};
-
 /**
  * Parses JSON like {@link parseJson}, but for values that will be printed again. A decimal with too many digits for a
- * `number` is later printed with its original digits, and not as a string. Before Node 22, such a decimal is rounded.
+ * `number` is later printed with its original digits, and not as a string.
  */
 export function parseJsonForPrinting(text: string): unknown {
   const value: unknown = JSON.parse(text);
   return hasLongNumber(text)
-    ? parseLongNumbers(text, (decimal) =>
-        rawJSON && longDecimal(decimal) ? `\\u0000d${decimal}` : undefined,
-      )
+    ? parseLongNumbers(text, (decimal) => (longDecimal(decimal) ? `\\u0000d${decimal}` : undefined))
     : value;
 }
 
@@ -85,7 +77,7 @@ function unmarked(value: unknown): unknown {
     }
   }
   if (typeof value !== 'string' || !value.startsWith('\0')) return value;
-  if (value.startsWith('\0d')) return rawJSON?.(value.slice(2));
+  if (value.startsWith('\0d')) return JSON.rawJSON(value.slice(2));
   return value.startsWith('\0n') ? BigInt(value.slice(2)) : value.slice(1);
 }
 
@@ -139,7 +131,7 @@ function printParts(
   outer = new Set<object>(),
 ): string | undefined {
   if (typeof value === 'bigint') return String(value);
-  if (isRawJSON?.(value)) return value.rawJSON;
+  if (JSON.isRawJSON(value)) return value.rawJSON;
   if (typeof value !== 'object' || value === null || 'toJSON' in value) return JSON.stringify(value);
   if (outer.has(value)) throw new TypeError('the value is circular');
   outer.add(value);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { describeExtent, extent, passive } from './extent.ts';
 
@@ -18,8 +18,8 @@ test('the description of an extent begins with the percentage, and gives the num
   expect(extent(0, 12, 'reads', 'failed')).toEqual([]);
 });
 
-test('the share is never 0 %, never 100 % of a part, and right to two digits', () => {
-  fc.assert(
+test('the share is never 0 %, never 100 % of a part, and right to two digits', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 20, max: 10_000_000 }),
       fc.double({ min: 0, max: 1, noNaN: true }),

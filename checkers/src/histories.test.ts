@@ -4,7 +4,6 @@ import { describe, expect, test } from 'vitest';
 import type { Checker, Verdict } from './checker.ts';
 import { casRegister, kv, linearizable, multiRegisterFrom, readHistory, setFull, verify } from './index.ts';
 import { unlimited } from './linearizable/testing/reference-comparison.ts';
-import { groupBy } from './tools/groups.ts';
 
 /**
  * A directory of histories with known verdicts, which were recorded by public projects and are not part of this
@@ -30,7 +29,7 @@ if (!existsSync(manifest)) {
     return found ? [{ ...entry, ...found }] : [];
   });
 
-  describe.each([...groupBy(objects, ({ set }) => set)])('%s', (_, of) => {
+  describe.each([...Map.groupBy(objects, ({ set }) => set)])('%s', (_, of) => {
     // We skip the one file that is an HTML visualization rather than a history.
     test.each(of.filter(({ file }) => !file.endsWith('.html')))(
       '$file',

@@ -98,7 +98,7 @@ function record(answers: Answers): Answers {
   return answers;
 }
 
-test('transactions over registers: no checker refutes a model that a proven one implies', () => {
+test('transactions over registers: no checker refutes a model that a proven one implies', async () => {
   const load = fc.record({
     seed: fc.nat(),
     isolation: fc.constantFrom('serializable', 'snapshot', 'read committed', 'dirty' as const),
@@ -110,7 +110,7 @@ test('transactions over registers: no checker refutes a model that a proven one 
     crashed: fc.constantFrom(0, 0.1),
     failed: fc.constantFrom(0, 0.1),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(load, (options) => {
       const txns = fromSimulation(simulatedTransactions({ kind: 'register', ...options }));
       expect(contradictions(record(answersOf(txns)))).toEqual([]);
@@ -119,7 +119,7 @@ test('transactions over registers: no checker refutes a model that a proven one 
   );
 });
 
-test('registers: linearizability equals strict serializability of one-step transactions', () => {
+test('registers: linearizability equals strict serializability of one-step transactions', async () => {
   const load = fc.record({
     seed: fc.nat(),
     operations: fc.integer({ min: 2, max: 30 }),
@@ -131,7 +131,7 @@ test('registers: linearizability equals strict serializability of one-step trans
     reusesProcesses: fc.boolean(),
     changes: fc.array(fc.record({ at: fc.nat(), value: fc.nat() }), { maxLength: 2 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(load, ({ changes, values, reusesProcesses, ...options }) => {
       const { history } = registerHistory({ ...options, ...(values !== undefined && { values }) });
       const reads = Array.from(history.f.keys()).filter(
@@ -168,7 +168,7 @@ test('a compare-and-set of unknown outcome explains a read only if it found its 
   );
 });
 
-test('lists: linearizability equals strict serializability of one-step transactions', () => {
+test('lists: linearizability equals strict serializability of one-step transactions', async () => {
   const load = fc.record({
     seed: fc.nat(),
     isolation: fc.constantFrom('serializable', 'read committed' as const),
@@ -179,7 +179,7 @@ test('lists: linearizability equals strict serializability of one-step transacti
     crashed: fc.constantFrom(0, 0.1),
     failed: fc.constantFrom(0, 0.1),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(load, (options) => {
       const rows = simulatedTransactions({ kind: 'append', steps: 1, ...options });
       const { valid: strict } = checkListAppend(fromSimulation(rows), { level: 'strict serializable' });

@@ -8,7 +8,7 @@ import { registerHistory } from './testing/register-history.ts';
 
 const NAMES = { read: ['get'], write: ['put', 'set'], cas: ['cas'] } as const;
 
-test('a key-value store without appends is a register for each key', () => {
+test('a key-value store without appends is a register for each key', async () => {
   const load = fc.record({
     seed: fc.nat(),
     operations: fc.integer({ min: 1, max: 20 }),
@@ -17,7 +17,7 @@ test('a key-value store without appends is a register for each key', () => {
     cas: fc.boolean(),
     crashed: fc.constantFrom(0, 0.1),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(load, fc.constantFrom(null, undefined, ''), fc.nat(1), (given, missing, which) => {
       const { history } = registerHistory(given);
       const renamed = eventsOf(history).map(({ f, value, ...event }) => {

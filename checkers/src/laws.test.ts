@@ -48,7 +48,7 @@ const impliedModels: Readonly<Record<string, readonly string[]>> = {
   PRAM: ['read your writes', 'monotonic reads', 'monotonic writes'],
 };
 
-test('linearizability implies sequential and causal consistency and the session guarantees', () => {
+test('linearizability implies sequential and causal consistency and the session guarantees', async () => {
   const load = fc.record({
     seed: fc.nat(),
     operations: fc.integer({ min: 2, max: 40 }),
@@ -57,7 +57,7 @@ test('linearizability implies sequential and causal consistency and the session 
     crashed: fc.constantFrom(0, 0.1),
     changes: fc.array(fc.record({ at: fc.nat(), value: fc.nat() }), { maxLength: 2 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(load, ({ changes, ...options }) => {
       const { history } = registerHistory(options);
       const reads = Array.from(history.f.keys()).filter(
@@ -129,8 +129,8 @@ test.each(
   (['append', 'register'] as const).flatMap((kind) =>
     Object.keys(neutralChanges).map((change) => ({ kind, change })),
   ),
-)('transactions over $kind: the consistency map does not depend on $change', ({ kind, change }) => {
-  fc.assert(
+)('transactions over $kind: the consistency map does not depend on $change', async ({ kind, change }) => {
+  await fc.assert(
     fc.property(randomTransactions(kind), fc.nat(), (rows, at) => {
       const map = (some: readonly SimulatedTransaction[]): Consistency =>
         checks[kind](fromSimulation(some)).levels;
@@ -142,8 +142,8 @@ test.each(
 
 test.each(['append', 'register'] as const)(
   'transactions over %s: proven levels are not refuted after removing reads',
-  (kind) => {
-    fc.assert(
+  async (kind) => {
+    await fc.assert(
       fc.property(randomTransactions(kind), fc.nat(), (rows, at) => {
         const before = checks[kind](fromSimulation(rows)).levels;
         let read = 0;

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { checkFile } from './cli/check-file.ts';
 import { parseOptions } from './cli/options.ts';
@@ -286,7 +286,7 @@ test('no result that does not answer its call turns a correct history into a vio
     'it is missing': () => null,
   };
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.nat(),
       fc.constantFrom('append' as const, 'register' as const),
       fc.constantFrom(...Object.keys(changes)),

@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { check } from './check.ts';
 import { checkFile } from './cli/check-file.ts';
@@ -67,7 +67,7 @@ test.each(cases)(
   async ({ checker, history: generate }) => {
     const model = descriptionOf(checker).id;
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         fc.nat(),
         fc.constantFrom(...SHAPES),
         fc.boolean(),

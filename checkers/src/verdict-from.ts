@@ -1,6 +1,5 @@
 import type { Anomaly, Verdict } from './checker.ts';
 import type { Key, Operation } from './history.ts';
-import { groupBy } from './tools/groups.ts';
 import { explained, type Words } from './phrase.ts';
 
 /**
@@ -44,7 +43,7 @@ export function verdictFrom(
 
 /** Returns the first {@link EXPLAINED_PER_KIND} anomalies of each kind. */
 export function examplesOf(anomalies: readonly Anomaly[]): Anomaly[] {
-  return [...groupBy(anomalies, ({ kind }) => kind).values()].flatMap((each) =>
+  return [...Map.groupBy(anomalies, ({ kind }) => kind).values()].flatMap((each) =>
     each.slice(0, EXPLAINED_PER_KIND),
   );
 }

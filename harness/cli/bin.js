@@ -10,7 +10,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
-const [major, minor] = process.versions.node.split('.').map(Number);
+const isNew = Number.parseInt(process.versions.node) >= 26;
+const tooOld = `Node 26 or newer is required, but this is ${process.version}`;
 
 // If Node itself started slowly, the thread in loading.ts will also start late, so print the first line here.
 if (
@@ -24,28 +25,24 @@ if (
 const otherRuntime = ['Bun', 'Deno'].find((name) => name in globalThis);
 
 if (otherRuntime)
-  fail(`${otherRuntime} is not supported, so start Labrys with Node 22.18 or newer, as in \`npx labrys\``);
+  fail(`${otherRuntime} is not supported, so start Labrys with Node 26 or newer, as in \`npx labrys\``);
 else if (existsSync(join(root, 'harness/cli/main.ts'))) await startClone();
-// Node 22.18 is the first version that can run TypeScript files, such as the user's system.
-else if (major > 22 || (major === 22 && minor >= 18)) {
+else if (isNew) {
   const { directory } = Module.enableCompileCache();
   // The variable enables the cache in child processes too.
   if (directory !== undefined) process.env.NODE_COMPILE_CACHE ??= directory;
   await import('../../dist/harness/cli/main.js');
-} else fail(`Node 22.18 or newer is required, but this is ${process.version}`, 'Install it from nodejs.org.');
+} else fail(tooOld, 'Install it from nodejs.org.');
 
 /**
  * Starts Labrys from the sources in a clone of its repository. Node must run them with the export condition
  * `@labrys/source`. If the current Node is too old, the newer Node that `setup.mjs` installed is used instead.
  */
 async function startClone() {
-  const isNew = major >= 24;
   const node = isNew ? process.execPath : join(root, 'node_modules/.bin/node');
   if (!existsSync(join(root, 'node_modules/.package-lock.json')) || !existsSync(node))
     fail(
-      isNew
-        ? 'the dependencies are not installed'
-        : `Node 24 or newer is required, but this is ${process.version}`,
+      isNew ? 'the dependencies are not installed' : tooOld,
       `To install what is missing, run: node '${join(root, 'scripts/setup.mjs')}'`,
     );
   const condition = '--conditions=@labrys/source';

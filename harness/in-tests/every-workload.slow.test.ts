@@ -7,6 +7,7 @@ import { loadWorkload, namesOfWorkloads } from '../plan/plugins.ts';
 import { generatorOf } from '../drive/load/source.ts';
 import { seeded } from '../random.ts';
 import { simulation, type Scenario } from './fast-check.ts';
+import { runDetails } from './testing/run-details.ts';
 import './vitest.ts'; // oxlint-disable-line import/no-unassigned-import
 
 const results = join(tmpdir(), `labrys-workloads-${process.pid}`);
@@ -39,7 +40,7 @@ test.each(namesOfWorkloads())('a correct system passes any part of the workload 
   const passes = async (scenario: Scenario): Promise<void> => {
     expect(await run(scenario)).toPass();
   };
-  await fc.assert(fc.asyncProperty(scenarios, passes), {
+  await fc.assert(fc.property(scenarios, passes), {
     seed: 1,
     numRuns: 4,
     maxSkipsPerRun: 3,
@@ -85,8 +86,8 @@ test('the workload of the guide runs without being named, and a violation shrink
     new URL('testing/doubling-counter.ts', import.meta.url),
     options,
   );
-  const { counterexample, errorInstance } = await fc.check(
-    fc.asyncProperty(scenarios, async (scenario) => {
+  const { counterexample, errorInstance } = await runDetails(
+    fc.property(scenarios, async (scenario) => {
       expect(await run(scenario)).toPass();
     }),
     { seed: 1 },

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { simulation, type Scenario } from './fast-check.ts';
+import { runDetails } from './testing/run-details.ts';
 import './vitest.ts'; // oxlint-disable-line import/no-unassigned-import
 
 const results = join(tmpdir(), `labrys-property-${process.pid}`);
@@ -17,8 +18,8 @@ test('a violation shrinks to a few operations, and has a report', async () => {
     nemesis: 'partition:leader',
     bug: 'stale-read',
   });
-  const { counterexample, errorInstance } = await fc.check(
-    fc.asyncProperty(scenarios, async (scenario) => {
+  const { counterexample, errorInstance } = await runDetails(
+    fc.property(scenarios, async (scenario) => {
       expect(await run(scenario)).toBeLinearizable();
     }),
     // To save time, we go straight to the first scenario that fails with this seed.
@@ -36,7 +37,7 @@ test('a violation shrinks to a few operations, and has a report', async () => {
 test('a correct system passes, also if the operations end before the last fault is healed', async () => {
   const { scenarios, run } = await simulation(example, { ...options, nemesis: 'partition,kill' });
   await fc.assert(
-    fc.asyncProperty(scenarios, async (scenario) => {
+    fc.property(scenarios, async (scenario) => {
       expect(await run(scenario)).toPass();
     }),
     { numRuns: 20 },

@@ -14,8 +14,8 @@ const operation = fc.record({
 });
 const interval = fc.tuple(fc.nat(40), fc.nat(8)).map(([from, seconds]) => ({ from, to: from + seconds }));
 
-test('the coverage is what a comparison of each operation with each fault gives', () => {
-  fc.assert(
+test('the coverage is what a comparison of each operation with each fault gives', async () => {
+  await fc.assert(
     fc.property(
       fc.array(operation, { maxLength: 12 }),
       fc.array(interval, { maxLength: 4 }),

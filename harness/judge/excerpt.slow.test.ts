@@ -53,7 +53,7 @@ test('no excerpt of a linearizable history violates a model, however much is for
     filterBits: fc.constantFrom(8, 256, 2 ** 16),
   });
   await fc.assert(
-    fc.asyncProperty(load, limits, fc.integer({ min: 5, max: 40 }), async (shape, limit, events) => {
+    fc.property(load, limits, fc.integer({ min: 5, max: 40 }), async (shape, limit, events) => {
       const { history } = registerHistory({ ...shape, operations: 80, clients: 4 });
       const excerpts = new Excerpts(limit);
       for await (const excerpt of excerptsOf(history, excerpts, events)) {

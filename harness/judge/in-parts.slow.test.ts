@@ -69,7 +69,7 @@ test('registers get the same verdict in parts as in one piece, and other models 
   const models = fc.constantFrom<ModelName>('linearizable', ...ofEachKey, 'causal', 'monotonic-reads');
   const outcomes = new Set<unknown>();
   await fc.assert(
-    fc.asyncProperty(load, models, fc.integer({ min: 3, max: 40 }), async (shape, model, operations) => {
+    fc.property(load, models, fc.integer({ min: 3, max: 40 }), async (shape, model, operations) => {
       const events = [...registerHistory({ ...shape, operations: 100, clients: 4 }).history].flatMap(
         ({ process, f, key: number, input, output, outcome, call, return: end }): Event[] => {
           const key = `x${number}`;
@@ -114,7 +114,7 @@ test('transactions get no false violation in parts, and the same verdict if the 
     .map(([operations, overlap]) => ({ operations, overlap }));
   const outcomes = new Set<unknown>();
   await fc.assert(
-    fc.asyncProperty(load, models, divisions, async (shape, model, division) => {
+    fc.property(load, models, divisions, async (shape, model, division) => {
       const rows = simulatedTransactions({
         ...shape,
         transactions: 60,
@@ -189,7 +189,7 @@ test.each([
     const sorted = numbers.toSorted((a, b) => a - b);
     return sorted.flatMap((end, i) => (i % 2 === 1 ? [[sorted[i - 1] as number, end] as const] : []));
   });
-  fc.assert(
+  await fc.assert(
     fc.property(ranges, (wanted) => {
       const some = readOperations(read.long as LongHistory, wanted);
       const ids = wanted.flatMap(([first, end]) => Array.from({ length: end - first }, (_, i) => first + i));

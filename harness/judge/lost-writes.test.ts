@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   appendList,
   casRegister,
@@ -221,7 +221,7 @@ function* ordersOf(writes: readonly Operation[]): Generator<Operation[]> {
       for (const rest of ordersOf(writes.filter((other) => other !== first))) yield [first, ...rest];
 }
 
-test('a write is lost if and only if, in every order of the writes, all final reads returned earlier values', () => {
+test('a write is lost if and only if, in every order of the writes, all final reads returned earlier values', async () => {
   const value = fc.integer({ min: 1, max: 4 });
   const step = fc.record({
     f: fc.constantFrom('write', 'write', 'write', 'cas', 'refused cas', 'read'),
@@ -231,7 +231,7 @@ test('a write is lost if and only if, in every order of the writes, all final re
   });
   const written = ({ f, input }: Operation): unknown => (f === 'cas' ? (input as unknown[])[1] : input);
   let losses = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { maxLength: 6 }), fc.option(value), fc.option(value), (steps, a, b) => {
       const { history, annotations } = recorded(steps, through(a, b));
       const operations = [...history];

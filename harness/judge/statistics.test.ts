@@ -69,10 +69,10 @@ function historyOf(
   );
 }
 
-test('the numbers of operations that overlap a fault, and of concurrent ones, equal those of a naive count', () => {
+test('the numbers of operations that overlap a fault, and of concurrent ones, equal those of a naive count', async () => {
   const operation = fc.tuple(span, fc.boolean()).map(([one, ends]) => ({ ...one, ends }));
   const fault = fc.tuple(span, fc.boolean()).map(([one, struck]) => ({ ...one, struck }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(operation), fc.array(fault, { maxLength: 5 }), (operations, faults) => {
       const { history, marks: annotations } = historyOf(operations, faults);
       const {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { tabulate, type HistoryEvent, type Mark } from 'knossos-js';
 import { expect, test } from 'vitest';
 import { adviceOn, kindsOfErrors, tallyWrites, type WriteError } from './write-errors.ts';
@@ -65,11 +65,11 @@ const write = fc.record({
   error: fc.constantFrom('refused', 'closed'),
 });
 
-test('each failed write is joined with what was read, as by a search through all operations for each', () => {
+test('each failed write is joined with what was read, as by a search through all operations for each', async () => {
   const operations = fc
     .array(fc.oneof(read, write), { maxLength: 25 })
     .map((all) => all.map((one, value): Write | Read => (one.f === 'add' ? { ...one, value } : one)));
-  fc.assert(
+  await fc.assert(
     fc.property(operations, fc.nat(25), (all, final) => {
       const { acknowledged, lost, errors } = tallyOf(all, final);
       const others = all.filter((one) => one.f !== 'add');

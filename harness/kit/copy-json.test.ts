@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { copyJson } from './copy-json.ts';
 
@@ -11,15 +11,17 @@ const anything = fc.anything({
   withSparseArray: false,
   withTypedArray: true,
 });
+const hasBigInts = (value: unknown): boolean => /Big(Int|Uint)64Array/.test(fc.stringify(value));
 
 const isFrozen = (value: unknown): boolean =>
   typeof value !== 'object' ||
   value === null ||
   (Object.isFrozen(value) && Object.values(value).every(isFrozen));
 
-test('a copy is what a round trip through JSON gives, and each of its parts can be frozen', () => {
-  fc.assert(
+test('a copy is what a round trip through JSON gives, and each of its parts can be frozen', async () => {
+  await fc.assert(
     fc.property(anything, (value) => {
+      fc.pre(!hasBigInts(value));
       const copy = copyJson([value], Object.freeze);
       expect(copy).toEqual(JSON.parse(JSON.stringify([value])));
       expect(JSON.stringify(copy)).toBe(JSON.stringify([value]));

@@ -1,15 +1,4 @@
-import {
-  assert,
-  asyncProperty,
-  array,
-  constantFrom,
-  integer,
-  nat,
-  oneof,
-  record,
-  constant,
-  property,
-} from 'fast-check';
+import { assert, property, array, constantFrom, integer, nat, oneof, record, constant } from 'fast-check';
 import { expect, test } from 'vitest';
 import { openJournal, type JournalStorage } from './journal.ts';
 import type { Disk } from './kit.ts';
@@ -22,8 +11,8 @@ const change = oneof(
 );
 type Change = typeof change extends { generate: (...args: never[]) => { value: infer T } } ? T : never;
 
-test('a crash keeps the synced changes and a prefix of the later ones', () => {
-  assert(
+test('a crash keeps the synced changes and a prefix of the later ones', async () => {
+  await assert(
     property(array(change), nat(), nat(), (changes, syncedAt, keptOfTheRest) => {
       const synced = syncedAt % (changes.length + 1);
       const records: string[] = [];
@@ -43,7 +32,7 @@ test('a crash keeps the synced changes and a prefix of the later ones', () => {
 
 test('a snapshot record replaces all earlier records', async () => {
   await assert(
-    asyncProperty(array(change), array(change), async (before, after) => {
+    property(array(change), array(change), async (before, after) => {
       const records: string[] = [];
       const disk = openJournal({
         ...backing(records),

@@ -36,8 +36,8 @@ const tested = {
   seed: fc.nat(),
 };
 
-test('the command that repeats a test gives back its system and options, also through the quotes of a shell', () => {
-  fc.assert(
+test('the command that repeats a test gives back its system and options, also through the quotes of a shell', async () => {
+  await fc.assert(
     fc.property(word, fc.record(tested, { requiredKeys: [] }), (system, given) => {
       const options = parseOptions(given as GivenOptions);
       const command = reproduceCommand({ system, options });

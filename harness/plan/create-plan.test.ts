@@ -3,7 +3,7 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { EnvironmentError, UsageError } from '../errors.ts';
 import { createPlan } from './create-plan.ts';
@@ -44,8 +44,8 @@ const anyRequest = fc
   })
   .map((some) => ({ ...request, ...some }));
 
-test('the request determines the plan, which survives serialization', () => {
-  fc.assert(
+test('the request determines the plan, which survives serialization', async () => {
+  await fc.assert(
     fc.property(anyRequest, (asked) => {
       const plan = createPlan(asked);
       expect(createPlan(asked)).toEqual(plan);
@@ -88,8 +88,8 @@ test.each([
   },
 );
 
-test('there are no faults at the beginning and the end, and never more than three at once', () => {
-  fc.assert(
+test('there are no faults at the beginning and the end, and never more than three at once', async () => {
+  await fc.assert(
     fc.property(anyRequest, (asked) => {
       const { faults } = createPlan(asked);
       expect(faults.length > 0).toBe(asked.faults.length > 0);
@@ -119,13 +119,13 @@ test('within a minute, every fault is injected, and some overlap', () => {
   expect(overlaps.length).toBeGreaterThan(30);
 });
 
-test('with all faults, each is injected by itself first, and then they are mixed', () => {
+test('with all faults, each is injected by itself first, and then they are mixed', async () => {
   const kinds = ['kill', 'pause', 'partition', 'clock', 'slow', 'lossy', 'reset', 'corrupt'];
   const faults = [
     ...kinds.map((name) => ({ name, variants: ['one', 'leader'] })),
     { name: 'zombie-leader', variants: ['default'], injectionMs: 3200 },
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(), fc.integer({ min: 0, max: 300_000 }), (seed, extraMs) => {
       const ms = Math.ceil(minOneByOneMs(faults)) + extraMs;
       const plan = createPlan({ ...request, seed, faults, time: ms, oneByOne: true });
@@ -141,14 +141,14 @@ test('with all faults, each is injected by itself first, and then they are mixed
   );
 });
 
-test('scenarios follow each other, beside other faults in their own windows, and each is scheduled', () => {
+test('scenarios follow each other, beside other faults in their own windows, and each is scheduled', async () => {
   const scenarios = ['zombie-leader', 'lagging-successor', 'failover'].map((name) => ({
     name,
     variants: ['default'],
     injectionMs: 3000,
   }));
   const faults = [...request.faults, ...scenarios];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(), (seed) => {
       const { faults: schedule } = createPlan({ ...request, seed, faults });
       const scheduled = schedule.filter(({ variant }) => variant === 'default');
@@ -169,8 +169,8 @@ test('scenarios follow each other, beside other faults in their own windows, and
   );
 });
 
-test('sets of numbers are printed as ranges', () => {
-  fc.assert(
+test('sets of numbers are printed as ranges', async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(fc.nat(30)), (numbers) => {
       const sorted = numbers.toSorted((a, b) => a - b);
       expect(parseNumbers('--only-faults', printNumbers(sorted))).toEqual(sorted);
@@ -210,8 +210,8 @@ test('the error for a duration says what is wrong with it', () => {
   expect(() => parseDuration('200h', '--deadline')).toThrow('at most one week');
 });
 
-test('a quoted command line is split into the same words', () => {
-  fc.assert(
+test('a quoted command line is split into the same words', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.string()), (words) => {
       const given = words.filter((word) => word !== '');
       expect(argumentsOf(given.map(quoted).join(' '))).toEqual(given);
@@ -227,9 +227,9 @@ test('a plan has the given settings', () => {
   expect(plan.phases[0]).toEqual({ name: 'main', seconds: 60, faultsAllowed: false });
 });
 
-test('a run id is a valid name for folders and containers', () => {
+test('a run id is a valid name for folders and containers', async () => {
   expect(runId(request.now, 'etcd', 'register', 7)).toBe('2026-11-21T02-14-07-etcd-register-7');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string(), fc.string(), fc.nat(), (system, workload, seed) => {
       expect(runId(request.now, system, workload, seed)).toMatch(/^[A-Za-z0-9][A-Za-z0-9-]{0,56}$/);
     }),
@@ -360,8 +360,8 @@ test('durations, rates and faults are parsed', () => {
     expect(() => parseNemesis(wrong)).toThrow(UsageError);
 });
 
-test('with an interval, faults follow each other with pauses, and even a short run has one', () => {
-  fc.assert(
+test('with an interval, faults follow each other with pauses, and even a short run has one', async () => {
+  await fc.assert(
     fc.property(
       fc.nat(),
       fc.integer({ min: 2000, max: 120_000 }),

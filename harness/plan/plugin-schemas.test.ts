@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { problemsOfRecipe, problemsOfSystem } from './plugin-schemas.ts';
 
@@ -41,8 +41,8 @@ test.each([
   expect(problemsOfRecipe(recipe)).toEqual([expect.stringMatching(problem)]);
 });
 
-test('no value of a member makes the validation throw', () => {
-  fc.assert(
+test('no value of a member makes the validation throw', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...Object.keys(system), 'command', 'env'), fc.anything(), (member, value) => {
       expect(problemsOfSystem({ ...system, [member]: value })).toBeInstanceOf(Array);
       expect(problemsOfRecipe({ command: ['server'], [member]: value })).toBeInstanceOf(Array);

@@ -1,14 +1,14 @@
 import { mkdirSync, mkdtempDisposableSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { logLimit, shortenLogs } from './log-limit.ts';
 
 const limit = { head: 100, tail: 400 };
 
-test('a log keeps its beginning and its end, counts the rest, and its lines keep their times', () => {
-  fc.assert(
+test('a log keeps its beginning and its end, counts the rest, and its lines keep their times', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.oneof(fc.nat(40), fc.nat(700)), { maxLength: 40 }), (lengths) => {
       using run = mkdtempDisposableSync(join(tmpdir(), 'labrys-logs-'));
       const node = join(run.path, 'nodes/n1');

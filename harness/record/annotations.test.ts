@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Mark as RecordedMark } from 'knossos-js';
 import * as v from 'valibot';
 import { expect, expectTypeOf, test } from 'vitest';
@@ -42,7 +42,7 @@ test('a violation remains one if a detail is malformed, and an unknown annotatio
   expect(knownAnnotation(recorded('start-partition', 'halves'))).toEqual(recorded('other', 'halves'));
 });
 
-test('every annotation in a file becomes one that the schema accepts', () => {
+test('every annotation in a file becomes one that the schema accepts', async () => {
   const name = fc.constantFrom('kill', ...ANNOTATION_NAMES);
   const field = fc.constantFrom(
     'evidence',
@@ -54,7 +54,7 @@ test('every annotation in a file becomes one that the schema accepts', () => {
     'cuts',
     'release',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       name,
       fc.string(),

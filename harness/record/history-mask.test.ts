@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { expectedIn } from '../judge/explanations.ts';
 import { readHistory } from '../judge/read-history.ts';
@@ -26,8 +26,8 @@ const pattern = fc
   .constantFrom('made-up-1', String.raw`a:\w+@`, 'masked', 'swordfish', 'n1$', String.raw`db:\/\/a:one@`)
   .map((source) => ({ source, flags: '' }));
 
-test('keys, values and errors are equal after masking exactly if they were equal before', () => {
-  fc.assert(
+test('keys, values and errors are equal after masking exactly if they were equal before', async () => {
+  await fc.assert(
     fc.property(fc.uniqueArray(text, { size: 'medium' }), (texts) => {
       const mask = new HistoryMask();
       const keys = texts.map((one) => mask.key(one));
@@ -38,8 +38,8 @@ test('keys, values and errors are equal after masking exactly if they were equal
   );
 });
 
-test('the judge learns the same about each error, from the plan in memory and from the recorded plan', () => {
-  fc.assert(
+test('the judge learns the same about each error, from the plan in memory and from the recorded plan', async () => {
+  await fc.assert(
     fc.property(fc.array(text), fc.array(pattern, { maxLength: 2 }), (messages, patterns) => {
       const recorder = memoryRecorder(realTime(), new HistoryMask(patterns));
       for (const message of messages) {

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readJsonl } from 'knossos-js';
 import { parseJson, printJson } from 'knossos-js/results';
 import { afterEach, expect, test } from 'vitest';
@@ -19,7 +19,7 @@ const scratch = (): string => {
 };
 afterEach(() => folders.splice(0).forEach((folder) => rmSync(folder, { recursive: true })));
 
-test('recorded events are read back unchanged', () => {
+test('recorded events are read back unchanged', async () => {
   const value = fc.oneof(fc.integer(), fc.jsonValue(), fc.constant(undefined));
   const key = fc.oneof(fc.string(), fc.integer(), fc.constant(undefined));
   const row = fc.record({
@@ -29,7 +29,7 @@ test('recorded events are read back unchanged', () => {
     error: fc.string(),
     f: fc.string({ minLength: 1 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(row, { maxLength: 20 }), (rows) => {
       const recorder = memoryRecorder(realTime());
       for (const { f, key: on, input, output, error } of rows) {

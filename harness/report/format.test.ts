@@ -21,8 +21,8 @@ test.each([
   expect(formatDuration(seconds)).toBe(words);
 });
 
-test('control characters and bidirectional overrides are escaped, other scripts are kept', () => {
-  fc.assert(
+test('control characters and bidirectional overrides are escaped, other scripts are kept', async () => {
+  await fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       expect(escapeControls(text)).not.toMatch(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u);
       expect(formatValue(text)).not.toMatch(/[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u);

@@ -1,7 +1,7 @@
 import { mkdtempDisposableSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { memoryRecorder } from '../record/recorder.ts';
 import { writeOutput, type Printed } from '../simulation/output.ts';
@@ -109,7 +109,7 @@ test('no order is assumed between stdout and stderr', async () => {
 test('a correct node causes no false positive, wherever kills cut off its output', async () => {
   const incarnations = fc.array(fc.tuple(fc.nat(30), fc.nat(60)), { maxLength: 6 });
   await fc.assert(
-    fc.asyncProperty(incarnations, fc.boolean(), async (drawn, isJson) => {
+    fc.property(incarnations, fc.boolean(), async (drawn, isJson) => {
       // The lines that are not JSON start with a timestamp. If the previous line was cut off in the middle of its term
       // number, the timestamp's digits could be mistaken for the rest of that number.
       const line = isJson ? term : (value: number) => `1200 term ${value}\n`;

@@ -84,7 +84,7 @@ test(
     const verdicts = new Set<string>();
     const nemesis = fc.constantFrom('none', 'partition', 'kill,pause', 'swarm');
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         tests,
         nemesis,
         fc.nat(),

@@ -1,7 +1,7 @@
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { processorQuota, Scheduler, usableProcessors } from './scheduler.ts';
 
@@ -10,7 +10,7 @@ const tick = (): Promise<void> => new Promise((resolve) => setImmediate(resolve)
 test('jobs begin in their order, and as soon as the CPU cores that they need are free', async () => {
   const jobs = fc.array(fc.record({ size: fc.integer({ min: 1, max: 6 }), ticks: fc.nat(4) }));
   await fc.assert(
-    fc.asyncProperty(jobs, fc.integer({ min: 1, max: 4 }), async (all, processors) => {
+    fc.property(jobs, fc.integer({ min: 1, max: 4 }), async (all, processors) => {
       const waiting = [...all];
       const begun: typeof all = [];
       const sizeOf = ({ size }: (typeof all)[number]): number => Math.min(size, processors);

@@ -36,78 +36,84 @@ function outcomeOf(work: () => unknown): unknown {
   }
 }
 
-test.skipIf(process.platform !== 'linux')('without a crash, it behaves as the file system of Linux', () => {
-  const path = fc
-    .array(fc.constantFrom('/a', '/b'), { minLength: 1, maxLength: 2 })
-    .map((names) => names.join(''));
-  const step = fc.record({
-    name: fc.constantFrom(
-      'write',
-      'truncate',
-      'read',
-      'mkdir',
-      'readdir',
-      'rmdir',
-      'unlink',
-      'rename',
-      'link',
-      'symlink',
-    ),
-    path,
-    other: path,
-    at: offset,
-    data: bytes,
-  });
-  fc.assert(
-    fc.property(fc.array(step, { maxLength: 30, size: 'max' }), (steps) => {
-      const root = fs.mkdtempSync(join(tmpdir(), 'labrys-file-system-'));
-      const simulated = newFileSystem();
-      const perform = (...operation: FileOperation): unknown => simulated.perform(operation);
-      try {
-        for (const { name, path, other, at, data } of steps) {
-          const withFile = (use: (fd: number) => unknown): unknown => {
-            const fd = fs.openSync(root + path, fs.constants.O_RDWR | fs.constants.O_CREAT);
-            using _ = { [Symbol.dispose]: () => fs.closeSync(fd) };
-            return use(fd);
-          };
-          const open = (): number => perform('open', path, mode) as number;
-          const pairs: Record<typeof name, readonly [real: () => unknown, simulated: () => unknown]> = {
-            write: [
-              () => withFile((fd) => fs.writeSync(fd, data, 0, data.length, at)),
-              () => perform('write', open(), at, data),
-            ],
-            truncate: [
-              () => withFile((fd) => fs.ftruncateSync(fd, at)),
-              () => perform('truncate', open(), at),
-            ],
-            read: [
-              () => withFile((fd) => fs.readFileSync(fd).toString('hex', at)),
-              () => (perform('read', open(), 1e6, at) as Buffer).toString('hex'),
-            ],
-            mkdir: [() => fs.mkdirSync(root + path), () => perform('mkdir', path, 0o755)],
-            readdir: [
-              () => fs.readdirSync(root + path),
-              () => (perform('readdir', path) as FolderEntry[]).map(([entry]) => entry),
-            ],
-            rmdir: [() => fs.rmdirSync(root + path), () => perform('rmdir', path)],
-            unlink: [() => fs.unlinkSync(root + path), () => perform('unlink', path)],
-            rename: [() => fs.renameSync(root + path, root + other), () => perform('rename', path, other)],
-            link: [() => fs.linkSync(root + path, root + other), () => perform('link', path, other)],
-            symlink: [() => fs.symlinkSync(root + other, root + path), () => perform('symlink', path, other)],
-          };
-          const [real, ours] = pairs[name].map(outcomeOf);
-          expect(ours, name).toEqual(real);
+test.skipIf(process.platform !== 'linux')(
+  'without a crash, it behaves as the file system of Linux',
+  async () => {
+    const path = fc
+      .array(fc.constantFrom('/a', '/b'), { minLength: 1, maxLength: 2 })
+      .map((names) => names.join(''));
+    const step = fc.record({
+      name: fc.constantFrom(
+        'write',
+        'truncate',
+        'read',
+        'mkdir',
+        'readdir',
+        'rmdir',
+        'unlink',
+        'rename',
+        'link',
+        'symlink',
+      ),
+      path,
+      other: path,
+      at: offset,
+      data: bytes,
+    });
+    await fc.assert(
+      fc.property(fc.array(step, { maxLength: 30, size: 'max' }), (steps) => {
+        const root = fs.mkdtempSync(join(tmpdir(), 'labrys-file-system-'));
+        const simulated = newFileSystem();
+        const perform = (...operation: FileOperation): unknown => simulated.perform(operation);
+        try {
+          for (const { name, path, other, at, data } of steps) {
+            const withFile = (use: (fd: number) => unknown): unknown => {
+              const fd = fs.openSync(root + path, fs.constants.O_RDWR | fs.constants.O_CREAT);
+              using _ = { [Symbol.dispose]: () => fs.closeSync(fd) };
+              return use(fd);
+            };
+            const open = (): number => perform('open', path, mode) as number;
+            const pairs: Record<typeof name, readonly [real: () => unknown, simulated: () => unknown]> = {
+              write: [
+                () => withFile((fd) => fs.writeSync(fd, data, 0, data.length, at)),
+                () => perform('write', open(), at, data),
+              ],
+              truncate: [
+                () => withFile((fd) => fs.ftruncateSync(fd, at)),
+                () => perform('truncate', open(), at),
+              ],
+              read: [
+                () => withFile((fd) => fs.readFileSync(fd).toString('hex', at)),
+                () => (perform('read', open(), 1e6, at) as Buffer).toString('hex'),
+              ],
+              mkdir: [() => fs.mkdirSync(root + path), () => perform('mkdir', path, 0o755)],
+              readdir: [
+                () => fs.readdirSync(root + path),
+                () => (perform('readdir', path) as FolderEntry[]).map(([entry]) => entry),
+              ],
+              rmdir: [() => fs.rmdirSync(root + path), () => perform('rmdir', path)],
+              unlink: [() => fs.unlinkSync(root + path), () => perform('unlink', path)],
+              rename: [() => fs.renameSync(root + path, root + other), () => perform('rename', path, other)],
+              link: [() => fs.linkSync(root + path, root + other), () => perform('link', path, other)],
+              symlink: [
+                () => fs.symlinkSync(root + other, root + path),
+                () => perform('symlink', path, other),
+              ],
+            };
+            const [real, ours] = pairs[name].map(outcomeOf);
+            expect(ours, name).toEqual(real);
+          }
+        } finally {
+          fs.rmSync(root, { recursive: true });
         }
-      } finally {
-        fs.rmSync(root, { recursive: true });
-      }
-    }),
-  );
-});
+      }),
+    );
+  },
+);
 
-test('after a crash, each page is as it was at the last sync, or as it was last written', () => {
+test('after a crash, each page is as it was at the last sync, or as it was last written', async () => {
   const writes = fc.array(fc.tuple(offset, bytes), { maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(writes, writes, fc.constantFrom(0, 0.5, 1), fc.nat(), (synced, unsynced, pages, seed) => {
       const disk = newFileSystem(seed);
       const handle = disk.perform(['open', '/a', mode]) as number;
@@ -135,12 +141,12 @@ test('after a crash, each page is as it was at the last sync, or as it was last 
 const resized = (buffer: Buffer, size: number): Buffer =>
   Buffer.concat([buffer, Buffer.alloc(size)]).subarray(0, size);
 
-test('a truncation makes no write durable, and a crash keeps or undoes it as it does changes to names', () => {
+test('a truncation makes no write durable, and a crash keeps or undoes it as it does changes to names', async () => {
   const steps = fc.array(fc.oneof(fc.tuple(offset, bytes), offset, fc.constant('sync' as const)), {
     size: 'medium',
     maxLength: 12,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, fc.constantFrom(0, 1), (all, names) => {
       const disk = newFileSystem();
       const handle = disk.perform(['open', '/a', mode]) as number;
@@ -161,9 +167,9 @@ test('a truncation makes no write durable, and a crash keeps or undoes it as it 
   );
 });
 
-test('a sync makes durable what was written before it began, and nothing else', () => {
+test('a sync makes durable what was written before it began, and nothing else', async () => {
   const step = fc.oneof(fc.tuple(offset, bytes), fc.constantFrom('begin', 'sync'), fc.nat(3));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(step, { size: 'medium', maxLength: 16 }), (steps) => {
       const disk = newFileSystem();
       const handle = disk.perform(['open', '/a', mode]) as number;

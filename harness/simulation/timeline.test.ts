@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { TimerHandle } from '../time.ts';
 import { Timeline } from './timeline.ts';
@@ -9,8 +9,8 @@ const action = fc.oneof(
   { weight: 1, arbitrary: fc.constant('step' as const) },
 );
 
-test('events run by their times and then in their order, unless they were cancelled', () => {
-  fc.assert(
+test('events run by their times and then in their order, unless they were cancelled', async () => {
+  await fc.assert(
     fc.property(fc.array(action, { size: 'large' }), (actions) => {
       const timeline = new Timeline();
       const timers: TimerHandle[] = [];

@@ -5,11 +5,11 @@ import { TlsRecords } from './tls-records.ts';
 const record = (length: number): Buffer =>
   Buffer.concat([Buffer.of(23, 3, 3, length >> 8, length & 255), Buffer.alloc(length, 23)]);
 
-test('the records are the same wherever the writes end, and the first ones have one size', () => {
-  fc.assert(
+test('the records are the same wherever the writes end, and the first ones have one size', async () => {
+  await fc.assert(
     fc.property(
       fc.array(fc.nat(300), { maxLength: 20, size: 'max' }),
-      fc.infiniteStream(fc.integer({ min: 1, max: 400 })),
+      fc.iterator(fc.integer({ min: 1, max: 400 }), { minLength: Infinity }),
       (lengths, writes) => {
         const all = Buffer.concat(lengths.map(record));
         const records = new TlsRecords();

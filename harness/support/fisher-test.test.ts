@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { chanceOfExcess } from './fisher-test.ts';
 
 const ones = (bits: number): number => bits.toString(2).replaceAll('0', '').length;
 const share = fc.nat(6).chain((calls) => fc.record({ calls: fc.constant(calls), failures: fc.nat(calls) }));
 
-test('the chance is the share of all ways to spread the failures in which the sample has at least as many', () => {
-  fc.assert(
+test('the chance is the share of all ways to spread the failures in which the sample has at least as many', async () => {
+  await fc.assert(
     fc.property(share, share, (sample, control) => {
       const ways = Array.from({ length: 2 ** (sample.calls + control.calls) }, (_, bits) => bits).filter(
         (bits) => ones(bits) === sample.failures + control.failures,

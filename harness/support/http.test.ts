@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { createServer as createTcpServer, type AddressInfo, type Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { NotApplied } from '../client.ts';
 import { HttpClient } from './http.ts';
@@ -129,7 +129,7 @@ test('a reply is the same in every framing, and in whatever pieces it arrives', 
   let answer: (socket: Socket) => Promise<void>;
   const request = await rawServer((socket) => answer(socket));
   await fc.assert(
-    fc.asyncProperty(replies, fc.integer({ min: 1, max: 200 }), async ({ bytes, ends, expected }, step) => {
+    fc.property(replies, fc.integer({ min: 1, max: 200 }), async ({ bytes, ends, expected }, step) => {
       answer = async (socket) => {
         for (let at = 0; at < bytes.length; at += step) {
           await nextTurn();
@@ -146,7 +146,7 @@ test('after an incomplete reply, the outcome is unknown', async () => {
   let part: Uint8Array;
   const request = await rawServer((socket) => socket.end(part));
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       replies.filter(({ ends }) => !ends),
       fc.nat(),
       async ({ bytes }, length) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { inOrder, type TaskRunner } from './in-order.ts';
 
@@ -8,7 +8,7 @@ type Result = readonly [index: number, cost: number];
 test('results and errors are those of running the tasks one after another, whatever the helpers do', async () => {
   const helpers = fc.array(fc.record({ joinsAfter: fc.nat(5), diesAt: fc.nat(30) }), { maxLength: 4 });
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.scheduler(),
       fc.array(fc.nat(20), { maxLength: 25, size: 'max' }),
       fc.nat(250),

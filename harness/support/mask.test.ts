@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Mask } from './mask.ts';
 
@@ -12,9 +12,9 @@ const spellings = [
   encodeURIComponent,
 ];
 
-test('no spelling of a secret remains in a text, and masking it again changes nothing', () => {
+test('no spelling of a secret remains in a text, and masking it again changes nothing', async () => {
   const piece = fc.tuple(fc.string(), fc.nat(), fc.constantFrom(...spellings));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(secret, { minLength: 1, maxLength: 3 }), fc.array(piece), (secrets, pieces) => {
       const mask = new Mask(secrets);
       const text = pieces.map(([other, i, spell]) => other + spell(secrets[i % secrets.length]!)).join('');
@@ -25,8 +25,8 @@ test('no spelling of a secret remains in a text, and masking it again changes no
   );
 });
 
-test('JSON stays valid, and only the strings with a secret change', () => {
-  fc.assert(
+test('JSON stays valid, and only the strings with a secret change', async () => {
+  await fc.assert(
     fc.property(secret, fc.jsonValue(), (one, other) => {
       const json = JSON.stringify({ other, [one]: [`a${one}b`, JSON.stringify(one), 12] }, null, 1);
       const expected = JSON.stringify({ other, '[masked]': ['a[masked]b', '"[masked]"', 12] }, null, 1);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { DiskFault, Node } from '../../harness/runtime.ts';
 import { memoryTestbed } from '../testing/memory-testbed.ts';
@@ -13,7 +13,7 @@ const FAULTS: readonly DiskFault[] = [
 
 test('a disk fault lasts until it is removed, whichever other faults come and go', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.nat(FAULTS.length - 1), { maxLength: 12 }), async (toggles) => {
+    fc.property(fc.array(fc.nat(FAULTS.length - 1), { maxLength: 12 }), async (toggles) => {
       const node = memoryTestbed(1).nodes[0] as Node;
       const layers = FAULTS.map((fault) => layeredDiskFault('sync', fault));
       let newestFirst: number[] = [];

@@ -20,12 +20,12 @@ function shapeOf(name: ShapeName, nodes: readonly string[], seed: number, single
 }
 
 /** Checks a property of a partition shape for random seeds, with between `min` and 9 nodes. */
-function always(
+async function always(
   name: ShapeName,
   min: number,
   check: (shape: ReturnType<typeof shapeOf>, nodes: readonly string[]) => void,
-): void {
-  fc.assert(
+): Promise<void> {
+  await fc.assert(
     fc.property(sized(min), ([nodes, seed]) => {
       check(shapeOf(name, nodes, seed, nodes.at(-1)), nodes);
     }),
@@ -43,8 +43,8 @@ const shapes: readonly [ShapeName, number][] = [
   ['clients', 2],
 ];
 
-test.each(shapes)('%s: cuts at least one link, none twice, and only existing ones', (name, min) => {
-  always(name, min, ({ cut }, nodes) => {
+test.each(shapes)('%s: cuts at least one link, none twice, and only existing ones', async (name, min) => {
+  await always(name, min, ({ cut }, nodes) => {
     const links = new Set(allLinks(name === 'clients' ? [...nodes, CLIENTS] : nodes).map(asText));
     expect(cut.length).toBeGreaterThan(0);
     expect(new Set(cut.map(asText)).size).toBe(cut.length);
@@ -52,15 +52,15 @@ test.each(shapes)('%s: cuts at least one link, none twice, and only existing one
   });
 });
 
-test.each(shapes)('%s: nodes that are not affected stay connected', (name, min) => {
-  always(name, min, ({ hit, receives }, nodes) => {
+test.each(shapes)('%s: nodes that are not affected stay connected', async (name, min) => {
+  await always(name, min, ({ hit, receives }, nodes) => {
     const rest = nodes.filter((node) => !hit.includes(node));
     for (const a of rest) for (const b of rest) expect(receives(a, b)).toBe(true);
   });
 });
 
-test.each(shapes)('%s: each affected node has lost at least one link', (name, min) => {
-  always(name, min, ({ hit, cut }) => {
+test.each(shapes)('%s: each affected node has lost at least one link', async (name, min) => {
+  await always(name, min, ({ hit, cut }) => {
     expect(hit.length).toBeGreaterThan(0);
     for (const node of hit) expect(cut.some(({ from, to }) => from === node || to === node)).toBe(true);
   });
@@ -68,51 +68,51 @@ test.each(shapes)('%s: each affected node has lost at least one link', (name, mi
 
 test.each(['halves', 'one', 'majority', 'bridge', 'leader'] as const)(
   '%s: cuts links in both directions',
-  (name) => {
-    always(name, 3, ({ cut }) => {
+  async (name) => {
+    await always(name, 3, ({ cut }) => {
       const texts = new Set(cut.map(asText));
       for (const { from, to } of cut) expect(texts.has(asText({ from: to, to: from }))).toBe(true);
     });
   },
 );
 
-test('halves: the sides differ by at most one node', () => {
-  always('halves', 2, ({ hit }, nodes) => {
+test('halves: the sides differ by at most one node', async () => {
+  await always('halves', 2, ({ hit }, nodes) => {
     expect(hit.length).toBe(Math.floor(nodes.length / 2));
   });
 });
 
-test('one: one node is isolated', () => {
-  always('one', 2, ({ hit, cut }, nodes) => {
+test('one: one node is isolated', async () => {
+  await always('one', 2, ({ hit, cut }, nodes) => {
     expect(hit.length).toBe(1);
     expect(cut.length).toBe(2 * (nodes.length - 1));
   });
 });
 
-test('leader: the leader is isolated', () => {
-  always('leader', 2, ({ hit, cut }, nodes) => {
+test('leader: the leader is isolated', async () => {
+  await always('leader', 2, ({ hit, cut }, nodes) => {
     expect(hit).toEqual([nodes.at(-1)]);
     expect(cut.length).toBe(2 * (nodes.length - 1));
   });
 });
 
-test('majority: a majority stays connected', () => {
-  always('majority', 3, ({ hit, cut }, nodes) => {
+test('majority: a majority stays connected', async () => {
+  await always('majority', 3, ({ hit, cut }, nodes) => {
     expect(nodes.length - hit.length).toBeGreaterThanOrEqual(majorityOf(nodes.length));
     expect(leavesMajority(nodes, cut, new Set())).toBe(true);
   });
 });
 
-test('majorities-ring: each node reaches a different majority', () => {
-  always('majorities-ring', 3, ({ receives }, nodes) => {
+test('majorities-ring: each node reaches a different majority', async () => {
+  await always('majorities-ring', 3, ({ receives }, nodes) => {
     const groups = nodes.map((to) => nodes.filter((from) => receives(to, from)));
     for (const some of groups) expect(some.length).toBe(majorityOf(nodes.length));
     expect(new Set(groups.map((some) => some.join())).size).toBe(nodes.length);
   });
 });
 
-test('bridge: one node is connected to all others, which form two separate groups', () => {
-  always('bridge', 3, ({ receives }, nodes) => {
+test('bridge: one node is connected to all others, which form two separate groups', async () => {
+  await always('bridge', 3, ({ receives }, nodes) => {
     const bridges = nodes.filter((node) =>
       nodes.every((other) => receives(node, other) && receives(other, node)),
     );
@@ -122,8 +122,8 @@ test('bridge: one node is connected to all others, which form two separate group
   });
 });
 
-test('one-way: all cuts have the same direction', () => {
-  always('one-way', 2, ({ cut, hit }, nodes) => {
+test('one-way: all cuts have the same direction', async () => {
+  await always('one-way', 2, ({ cut, hit }, nodes) => {
     const [from, to] = [new Set(cut.map((link) => link.from)), new Set(cut.map((link) => link.to))];
     expect(from.intersection(to).size).toBe(0);
     expect(cut.length).toBe(hit.length * (nodes.length - hit.length));

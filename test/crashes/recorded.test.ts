@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { causeOf, constantPartOf } from '../../harness/support/crash-cause.ts';
 import { framesOfDebugger, ownFrame, reportsIn } from '../../harness/support/crash-report.ts';

@@ -127,7 +127,7 @@ function renamed(
 
 test('registers of any values are judged as by brute force, in every format', async () => {
   await fc.assert(
-    fc.asyncProperty(registerCase, async ({ wrong, values, names, keys, begins, ...load }) => {
+    fc.property(registerCase, async ({ wrong, values, names, keys, begins, ...load }) => {
       const events = eventsOf(registerHistory({ ...load, keys: names ? keys : 1, values: 3 }).history);
       const reads = events.filter(({ f, type }) => f === 'read' && type === 'ok');
       const changed = wrong && reads[wrong.at % reads.length];
@@ -194,7 +194,7 @@ const transactionCase = fc.record({
 
 test('transactions on any values are judged as by brute force, in every format', async () => {
   await fc.assert(
-    fc.asyncProperty(transactionCase, async ({ level, values, names, ...load }) => {
+    fc.property(transactionCase, async ({ level, values, names, ...load }) => {
       const rows = simulatedTransactions({ ...load, keys: 2, steps: 2, writesPerKey: 4 });
       const isValid = TRANSACTION_LEVELS[level](fromSimulation(rows));
       const rename = (value: unknown): unknown =>
@@ -230,7 +230,7 @@ const otherModels = checkerCases
 
 test.each(otherModels)('$name: the answer is the same for every format', async ({ model, history }) => {
   await fc.assert(
-    fc.asyncProperty(fc.nat(), fc.nat(), fc.nat(), fc.boolean(), async (seed, one, other, isChanged) => {
+    fc.property(fc.nat(), fc.nat(), fc.nat(), fc.boolean(), async (seed, one, other, isChanged) => {
       const answered = plain(eventsOf(history(16, seed)));
       // We leave transactions unchanged, because a result with the steps of another transaction would be rejected as
       // malformed.
@@ -317,7 +317,7 @@ test('a file with errors is judged or rejected, whatever its names contain', asy
     ['--model', 'serializable'],
   ]);
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom(...FORMATS),
       fc.constantFrom(...checkerCases),
       fc.nat(),
@@ -359,7 +359,7 @@ const FLAGS =
 test('any command line is judged or rejected', async () => {
   const word = fc.oneof(fc.constantFrom(...FLAGS), fc.constantFrom(...WORDS));
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom(...FORMATS),
       fc.constantFrom(...checkerCases),
       fc.nat(),

@@ -22,7 +22,7 @@ const scratch = testFolder('fresh');
 const tools = join(scratch, 'tools', 'node_modules');
 const platform = `${process.platform}-${process.arch}`;
 
-const releases = ['20', '22', 'latest'];
+const releases = ['20', '24', 'latest'];
 const hasMicromamba = spawnSync('micromamba', ['--version']).error === undefined;
 
 const unavailable = !['linux-x64', 'linux-arm64'].includes(platform)
@@ -92,7 +92,7 @@ describe.skipIf(unavailable)(unless(unavailable, 'a fresh clone'), { tags: 'exha
       const fetched = join(clone, 'node_modules/.bin/node');
       for (const [node, npm, source] of [
         [process.execPath, 'npm', undefined],
-        [binary('22'), 'npm', hasMicromamba ? 'micromamba' : 'npm'],
+        [binary('24'), 'npm', hasMicromamba ? 'micromamba' : 'npm'],
         [binary('20'), 'npm-for-20', 'npm'],
       ] as const) {
         rmSync(fetched, { force: true });

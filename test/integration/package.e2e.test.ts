@@ -209,18 +209,19 @@ test.skipIf(noNamespaces)(unless(noNamespaces, 'a run ends when npx is killed'),
   expect(output).toContain(' main ');
 });
 
-test('it adds the classes that Node 22 lacks', () => {
-  const older = 'data:text/javascript,delete globalThis.AsyncDisposableStack';
-  const last = 'process.on("exit", () => process.stdout.write(typeof AsyncDisposableStack))';
-  const bin = 'node_modules/labrys/harness/cli/bin.js';
-  expect(succeed('node', ['--import', `${older}; ${last}`, bin, 'list'])).toMatch(/\nfunction$/);
+test('an older version of Node is refused in one sentence', () => {
+  const older = 'data:text/javascript,Object.defineProperty(process.versions, "node", { value: "24.21.0" })';
+  expect(run('node', ['--import', older, 'node_modules/labrys/harness/cli/bin.js', 'list'])).toMatchObject({
+    status: 3,
+    stderr: expect.stringMatching(/^labrys: Node 26 or newer is required/) as string,
+  });
 });
 
 test.each(['Bun', 'Deno'])('a runtime that defines the global %s is refused in one sentence', (name) => {
   const defined = `data:text/javascript,globalThis.${name} = {}`;
   expect(run('node', ['--import', defined, 'node_modules/labrys/harness/cli/bin.js', 'list'])).toMatchObject({
     status: 3,
-    stderr: `labrys: ${name} is not supported, so start Labrys with Node 22.18 or newer, as in \`npx labrys\`.\n`,
+    stderr: `labrys: ${name} is not supported, so start Labrys with Node 26 or newer, as in \`npx labrys\`.\n`,
   });
 });
 
@@ -285,28 +286,22 @@ test('a project with an old client of its own can install it, and is told so whe
   });
 });
 
-test(
-  'the first command of `init http` finds its bug in the simulation, with each version of Node',
-  { timeout: 600_000 },
-  () => {
-    const { findsBug } = JSON.parse(labrys('init', 'http', '--to', 'simulated', '--json').stdout) as {
-      findsBug: string;
-    };
-    const argv = [
-      'node_modules/labrys/harness/cli/bin.js',
-      ...findsBug.split(' ').slice(2),
-      '--time',
-      '4s',
-      '--json',
-    ];
-    for (const node of [process.execPath, ...(process.env['LABRYS_TEST_NODES']?.split(':') ?? [])]) {
-      const { stdout } = spawnSync(node, argv, { cwd: project, env, encoding: 'utf8' });
-      const { verdict, unrepeatable } = JSON.parse(stdout) as { verdict: string; unrepeatable?: string };
-      expect([node, verdict, unrepeatable]).toEqual([node, 'violation', undefined]);
-    }
-    rmSync(join(project, 'simulated'), { recursive: true });
-  },
-);
+test('the first command of `init http` finds its bug in the simulation', { timeout: 600_000 }, () => {
+  const { findsBug } = JSON.parse(labrys('init', 'http', '--to', 'simulated', '--json').stdout) as {
+    findsBug: string;
+  };
+  const argv = [
+    'node_modules/labrys/harness/cli/bin.js',
+    ...findsBug.split(' ').slice(2),
+    '--time',
+    '4s',
+    '--json',
+  ];
+  const { stdout } = spawnSync(process.execPath, argv, { cwd: project, env, encoding: 'utf8' });
+  const { verdict, unrepeatable } = JSON.parse(stdout) as { verdict: string; unrepeatable?: string };
+  expect([verdict, unrepeatable]).toEqual(['violation', undefined]);
+  rmSync(join(project, 'simulated'), { recursive: true });
+});
 
 test('commands are printed for pnpm, which creates projects in which npx does not work', () => {
   const { stdout } = withPnpm('init', 'http', '--to', 'for-pnpm');

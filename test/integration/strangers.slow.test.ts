@@ -60,7 +60,7 @@ const strange = fc.oneof(
 test('one strange value in the files of a run costs at most its own report', async () => {
   const samples = sampleNames.map((name) => shortRun(sampleRuns[name]()));
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom(...samples),
       fc.constantFrom('plan', 'result', 'history', 'trend'),
       fc.nat(),

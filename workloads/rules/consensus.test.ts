@@ -71,14 +71,14 @@ function explicable(text: string): boolean {
   });
 }
 
-test('the verdict is false if and only if no single decision explains the history', () => {
+test('the verdict is false if and only if no single decision explains the history', async () => {
   const answer = fc.constantFrom('1', '1', '1', '2', '3', '?', '!');
   const proposal = fc.tuple(fc.constantFrom(1, 2, 3), answer).map(([value, result]) => `${value}=${result}`);
   const learned = fc
     .tuple(fc.constantFrom('n1', 'n2'), fc.constantFrom('1', '1', '2', '-'))
     .map((it) => it.join(':'));
   const answers = new Set<boolean>();
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.uniqueArray(proposal, { maxLength: 3, selector: (word) => word[0] }),
       fc.array(learned, { maxLength: 3 }),

@@ -139,7 +139,7 @@ function excusable({ from, to, value }: Asked, silences: readonly Asked[]): bool
   });
 }
 
-test('a view is a violation if and only if it is wrong for every possible timing', () => {
+test('a view is a violation if and only if it is wrong for every possible timing', async () => {
   const moment = fc.integer({ min: 0, max: 16 });
   const spell = fc
     .record({
@@ -159,7 +159,7 @@ test('a view is a violation if and only if it is wrong for every possible timing
     })
     .map(({ node, from, took, members }) => settled(node, from, from + took, ...members));
   const answers = new Set<unknown>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(spell, { maxLength: 3 }), read, (silences, one) => {
       const deaf = silences.some(
         (it) =>

@@ -16,7 +16,6 @@ import {
   extent,
   firstWhere,
   forms,
-  groupBy,
   histogram,
   quantiles,
   verdictFrom,
@@ -262,7 +261,7 @@ function detectionStatistics(
   const { reads, silences } = check;
   const times: number[] = [];
   let missedSilences = 0;
-  const byObserver = groupBy(
+  const byObserver = Map.groupBy(
     reads.toSorted((a, b) => a.from - b.from),
     ({ node }) => node,
   );

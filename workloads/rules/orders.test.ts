@@ -134,14 +134,14 @@ function explicable(words: readonly string[]): boolean {
   return possible.length > 0;
 }
 
-test('the verdict is false if and only if no course of events explains the history', () => {
+test('the verdict is false if and only if no course of events explains the history', async () => {
   const amount = fc.constantFrom('0', '0', '0', '5', '5', '5', '5', '10', '-5');
   const state = fc.constantFrom('unknown', 'pending', 'confirmed', 'cancelled');
   const report = fc
     .tuple(state, amount, amount, fc.constantFrom('0', '0', '5'))
     .map((parts) => parts.join('/'));
   const answers = [0, 0];
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.constantFrom('order', 'order?'),
       fc.array(report, { maxLength: 3 }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Operations } from 'knossos-js';
 import { expect, test } from 'vitest';
 import { workloadOptions } from '../../harness/plan/plugin-options.ts';
@@ -33,12 +33,12 @@ const texts = fc.oneof(
   fc.string(),
 );
 
-test('any value of any option is either rejected with a usage error, or generates operations', () => {
+test('any value of any option is either rejected with a usage error, or generates operations', async () => {
   const outcomes = { refused: 0, accepted: 0 };
   const pairs = workloads.flatMap((workload) =>
     Object.keys(workload.defaults).map((option) => ({ workload, option })),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(...pairs), texts, ({ workload, option }, text) => {
       let options;
       try {

@@ -80,8 +80,8 @@ function anything(seed: number, steps: number): SimulatedTransaction[] {
 
 const seeds = fc.integer({ min: 0, max: 2 ** 31 - 1 });
 
-test('agrees with brute force on every small history', () => {
-  fc.assert(
+test('agrees with brute force on every small history', async () => {
+  await fc.assert(
     fc.property(seeds, fc.integer({ min: 1, max: 3 }), (seed, steps) => {
       const txns = fromSimulation(anything(seed, steps));
       fc.pre(checkCausal(txns).valid !== 'unknown');
@@ -95,8 +95,8 @@ test('agrees with brute force on every small history', () => {
   );
 });
 
-test('CCv implies CC, read atomic and read committed; CM implies CC', () => {
-  fc.assert(
+test('CCv implies CC, read atomic and read committed; CM implies CC', async () => {
+  await fc.assert(
     fc.property(
       seeds,
       fc.constantFrom('serializable', 'snapshot', 'read committed', 'dirty' as const),
@@ -115,8 +115,8 @@ test('CCv implies CC, read atomic and read committed; CM implies CC', () => {
   );
 });
 
-test('serializable histories satisfy every level', () => {
-  fc.assert(
+test('serializable histories satisfy every level', async () => {
+  await fc.assert(
     fc.property(seeds, (seed) => {
       const txns = simulate({
         kind: 'register',
@@ -132,8 +132,8 @@ test('serializable histories satisfy every level', () => {
   );
 });
 
-test('verdicts do not depend on the block size of vector clocks', () => {
-  fc.assert(
+test('verdicts do not depend on the block size of vector clocks', async () => {
+  await fc.assert(
     fc.property(seeds, (seed) => {
       const txns = simulate({
         kind: 'register',

@@ -51,8 +51,8 @@ const violations = fc
   })
   .filter(({ anomaly }) => anomaly !== undefined);
 
-test('the operations of a chain violate the model, and each of them is needed for that', () => {
-  fc.assert(
+test('the operations of a chain violate the model, and each of them is needed for that', async () => {
+  await fc.assert(
     fc.property(violations, ({ rows, level, anomaly: { operations } }) => {
       fc.pre(operations.length <= 7);
       const holds = (ids: readonly number[]): boolean =>
@@ -64,7 +64,7 @@ test('the operations of a chain violate the model, and each of them is needed fo
   );
 });
 
-test('so is each operation that shows the violation of a session guarantee or of PRAM', () => {
+test('so is each operation that shows the violation of a session guarantee or of PRAM', async () => {
   const ofGuarantees = fc
     .tuple(fc.nat(), fc.constantFrom(...GUARANTEES))
     .map(([seed, guarantee]) => {
@@ -74,7 +74,7 @@ test('so is each operation that shows the violation of a session guarantee or of
       return { rows, judge, anomaly: judge(rows).anomalies[0] };
     })
     .filter(({ anomaly }) => anomaly !== undefined);
-  fc.assert(
+  await fc.assert(
     fc.property(ofGuarantees, ({ rows, judge, anomaly: { operations, chain } }) => {
       expect(chain).toHaveLength(operations.length);
       expect(judge(partOf(rows, operations)).valid).toBe(false);
@@ -92,8 +92,8 @@ test('so is each operation that shows the violation of a session guarantee or of
   );
 });
 
-test('each step of a chain says what its operation did, and refers to the right steps', () => {
-  fc.assert(
+test('each step of a chain says what its operation did, and refers to the right steps', async () => {
+  await fc.assert(
     fc.property(violations, ({ rows, anomaly: { operations, chain = [], explanation, kind } }) => {
       expect(chain.map(({ operation }) => operation)).toEqual(operations);
       expect([kind, explanation, ...chain.map(({ text }) => text)].join(' ')).not.toMatch(

@@ -38,8 +38,8 @@ const histories = fc
     return { txns, history: new RankedHistory(base, new IncrementalOrder(base)) };
   });
 
-test('CC counts the same transactions as the fixed point on sets', () => {
-  fc.assert(
+test('CC counts the same transactions as the fixed point on sets', async () => {
+  await fc.assert(
     fc.property(histories, ({ history }) => {
       const wrong = history.order.filter((t) => !explainsByClosure(history.base, [t]));
       const found = weakViolations(history, new Budget());
@@ -50,8 +50,8 @@ test('CC counts the same transactions as the fixed point on sets', () => {
   );
 });
 
-test.for(['CM', 'PRAM'] as const)('%s judges each session like the fixed point on sets', (model) => {
-  fc.assert(
+test.for(['CM', 'PRAM'] as const)('%s judges each session like the fixed point on sets', async (model) => {
+  await fc.assert(
     fc.property(histories, ({ history }) => {
       const { base } = history;
       const order = new SessionOrder(history, model);
@@ -68,8 +68,8 @@ test.for(['CM', 'PRAM'] as const)('%s judges each session like the fixed point o
   );
 });
 
-test('the sessions that may violate a guarantee are those that the fixed point on sets does not explain', () => {
-  fc.assert(
+test('the sessions that may violate a guarantee are those that the fixed point on sets does not explain', async () => {
+  await fc.assert(
     fc.property(histories, ({ history: { base } }) => {
       const own = Array.from(base.branchedFrom, (_, s) => [
         ...base.members.subarray(base.sessionStart[s], base.sessionStart[s + 1]),
@@ -86,8 +86,8 @@ test('the sessions that may violate a guarantee are those that the fixed point o
   );
 });
 
-test('CCv agrees with the fixed point on sets', () => {
-  fc.assert(
+test('CCv agrees with the fixed point on sets', async () => {
+  await fc.assert(
     fc.property(histories, ({ txns, history: { base, order } }) => {
       expect(checkCausal(txns).valid).toBe(explainsByClosure(base, [...order], { isTransitive: false }));
     }),

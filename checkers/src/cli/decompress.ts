@@ -10,9 +10,7 @@ interface Compression {
    */
   readonly begins: RegExp;
   readonly command: string;
-  /**
-   * The function in `node:zlib` that decompresses this format. Older versions of Node do not have the zstd function.
-   */
+  /** The function in `node:zlib` that decompresses this format. */
   readonly reader?: 'gunzip' | 'inflate' | 'zstdDecompress';
 }
 
@@ -53,7 +51,7 @@ export async function decompress(
   maxBytes: number,
 ): Promise<Uint8Array> {
   const { name, command, reader } = compression;
-  const read = reader && (zlib[reader] as typeof zlib.gunzip | undefined);
+  const read = reader && (zlib[reader] as typeof zlib.gunzip);
   if (!read) throw new UnreadableFile(`${file}: ${adviceFor(compression)}`);
   const parts: Uint8Array[] = [];
   let length = 0;

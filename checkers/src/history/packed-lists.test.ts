@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { ListPacker, unpackList } from './packed-lists.ts';
 
-test('every list is restored, however many words were expected', () => {
-  fc.assert(
+test('every list is restored, however many words were expected', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 2_000, max: 3_000 }), fc.nat(6), (expected, length) => {
       const packer = new ListPacker();
       packer.expect(expected);

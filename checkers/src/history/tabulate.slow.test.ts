@@ -5,8 +5,8 @@ import { HistoryTooLong, TableBuilder } from './builder.ts';
 import { dataOf, historyWith, select } from './table.ts';
 import { tabulate } from './tabulate.ts';
 
-test('any JSON value can be decoded from its code, and equal values have equal canonical codes', () => {
-  fc.assert(
+test('any JSON value can be decoded from its code, and equal values have equal canonical codes', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.jsonValue()), (raw) => {
       const values = JSON.parse(JSON.stringify(raw)) as unknown[];
       const encoder = new ValueEncoder();
@@ -20,9 +20,9 @@ test('any JSON value can be decoded from its code, and equal values have equal c
   );
 });
 
-test('pairs of integers are decoded from their codes, and only equal pairs have equal codes', () => {
+test('pairs of integers are decoded from their codes, and only equal pairs have equal codes', async () => {
   const half = fc.oneof(fc.integer({ min: -3, max: 3 }), fc.integer(), fc.constant(null));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(half, half), { maxLength: 200, size: 'max' }), (pairs) => {
       const encoder = new ValueEncoder();
       const codes = pairs.map((pair) => encoder.encode(pair));
@@ -103,7 +103,7 @@ test('a response after an info completes the operation, at the time when it came
     ).toThrow(`event ${type === 'ok' ? 3 : 2}: process 3 completes write, but has no pending operation`);
 });
 
-test('columns hold any processes, times and numbers of names, and lose nothing', () => {
+test('columns hold any processes, times and numbers of names, and lose nothing', async () => {
   const time = fc.oneof(fc.nat(), fc.integer(), fc.maxSafeInteger(), fc.double()).map((any) => any + 0);
   const process = fc.oneof(
     fc.integer(),
@@ -155,8 +155,8 @@ test('columns hold any processes, times and numbers of names, and lose nothing',
     expect([...history.callTime].join()).toBe(expected.map((one) => one.callTime).join());
     expect([...history.returnTime].join()).toBe(expected.map((one) => one.returnTime).join());
   };
-  fc.assert(fc.property(rows, filled, losesNothing));
-  losesNothing(fc.sample(rows, 1)[0], 2 ** 15 + 2);
+  await fc.assert(fc.property(rows, filled, losesNothing));
+  losesNothing((await fc.sample(rows, { numRuns: 1 }))[0], 2 ** 15 + 2);
 });
 
 test('a history that does not fit into memory is rejected before it is read', () => {

@@ -120,7 +120,7 @@ test('a violation is reported without minimising it if time runs out, by operati
   expect((linearizable(casRegister).check(part, unlimited()) as Verdict).valid).toBe(false);
 });
 
-test('registers that need too much memory together are decided in parts, with the same result', () => {
+test('registers that need too much memory together are decided in parts, with the same result', async () => {
   const loads = fc.record({
     seed: fc.nat(),
     operations: fc.integer({ min: 600, max: 1000 }),
@@ -130,7 +130,7 @@ test('registers that need too much memory together are decided in parts, with th
     reads: fc.constantFrom(0.01, 0.5),
   });
   const seen = new Set<unknown>();
-  fc.assert(
+  await fc.assert(
     fc.property(loads, (load) => {
       const { history } = registerHistory(load);
       const longest = Math.max(...[...history.byKey().values()].map(({ length }) => length));

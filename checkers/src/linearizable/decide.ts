@@ -2,7 +2,6 @@ import type { History, Operations } from '../history.ts';
 import type { KnownModel, Model } from '../model.ts';
 import { behaviourOf, withoutOwnEquality } from './models/named.ts';
 import { anyHistory, gather, rowsByKey, select, selectKeys } from '../history/table.ts';
-import { groupBy } from '../tools/groups.ts';
 import { Budget, type Limits, tooLarge } from '../tools/budget.ts';
 import { judge } from './judge.ts';
 import type { Evidence } from './judgement.ts';
@@ -55,7 +54,7 @@ export function* decide<Ops extends Operations, State>(
   const undecided = register && (yield* byZones(anyHistory(history), register, model.initial, context));
   if (undecided?.size === 0) return;
   const objects = rowsByKey(history).filter(({ key }) => undecided?.has(key) ?? true);
-  const reportedOrders = witness && groupBy(witness, (row) => history.key[row]);
+  const reportedOrders = witness && Map.groupBy(witness, (row) => history.key[row]);
   for (const { key, rows } of objects.toSorted((a, b) => a.rows.length - b.rows.length)) {
     const object = rows.length === history.length ? history : select(history, rows);
     const reported = reportedOrders?.get(key);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { appendList, linearizable, tabulate, type History, type HistoryEvent } from '../index.ts';
 import { expect, test } from 'vitest';
 import { withDecisiveAppends } from './decisive-appends.ts';
@@ -71,7 +71,7 @@ function isLinearizable(
   );
 }
 
-test('the operations that remain have no legal order, if the other entries are removed from their reads', () => {
+test('the operations that remain have no legal order, if the other entries are removed from their reads', async () => {
   const overlaps = fc.constantFrom(0, 0, 1, 3, 6);
   const read = fc.tuple(
     fc.oneof(
@@ -85,7 +85,7 @@ test('the operations that remain have no legal order, if the other entries are r
     .tuple(fc.tuple(overlaps, overlaps, overlaps, overlaps), fc.array(read, { minLength: 1, maxLength: 2 }))
     .map(([lengths, reads]): Step[] => [...lengths.map((length, entry): Step => [entry, length]), ...reads]);
   let reduced = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (drawn) => {
       const history = historyOf(drawn);
       const whole = { kind: 'not linearizable', explanation: '', operations: [...drawn.keys()] };

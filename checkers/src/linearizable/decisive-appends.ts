@@ -1,7 +1,6 @@
 import type { Anomaly } from '../checker.ts';
 import type { History, Operation } from '../history.ts';
 import { atTime, clientName, keyPhrase, subject, timeApart } from '../phrases.ts';
-import { groupBy } from '../tools/groups.ts';
 import { print } from './models/print.ts';
 import { phrase, explanationOf, explained, type Words, type Explained } from '../phrase.ts';
 
@@ -34,7 +33,7 @@ export function withDecisiveAppends(anomaly: Anomaly, history: History): Anomaly
     read.f === 'read' && Array.isArray(read.output) ? { read, entries: read.output.map(print) } : [],
   );
   const appended = operations.filter(({ f, outcome }) => f === 'append' && outcome !== 'fail');
-  const appends = groupBy(appended, ({ input }) => print(input));
+  const appends = Map.groupBy(appended, ({ input }) => print(input));
   const [found] = [
     ...reads.flatMap((one) => repeatedEntry(one, appends) ?? []),
     ...reads.flatMap((one) => reads.flatMap((other) => disagreement(one, other, appends) ?? [])),

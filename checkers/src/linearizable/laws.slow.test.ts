@@ -149,9 +149,9 @@ test('a pending write can be placed before a crashed write that leaves the value
   expect(answersOf(history)).toEqual([true, true, true]);
 });
 
-test('on longer histories the algorithms agree with each other', () => {
+test('on longer histories the algorithms agree with each other', async () => {
   const found = { true: 0, false: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(changedHistories, (history) => {
       const answers = answersOf(history);
       expect(new Set(answers).size).toBe(1);
@@ -164,8 +164,8 @@ test('on longer histories the algorithms agree with each other', () => {
   });
 });
 
-test('histories of a correct register are valid, with a correct proof', () => {
-  fc.assert(
+test('histories of a correct register are valid, with a correct proof', async () => {
+  await fc.assert(
     fc.property(loads, (load) => {
       const { history } = registerHistory({ ...load, keys: 2 });
       const verdict = judge(history);
@@ -176,8 +176,8 @@ test('histories of a correct register are valid, with a correct proof', () => {
   );
 });
 
-test('an injected stale read is detected and is part of the counterexample', () => {
-  fc.assert(
+test('an injected stale read is detected and is part of the counterexample', async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.boolean(), (seed, cas) => {
       const { history, injected } = registerHistory({
         seed,
@@ -197,8 +197,8 @@ test('an injected stale read is detected and is part of the counterexample', () 
   );
 });
 
-test('verdicts are proved if values repeat, with or without injected stale reads', () => {
-  fc.assert(
+test('verdicts are proved if values repeat, with or without injected stale reads', async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.integer({ min: 2, max: 8 }), (seed, values) => {
       const { history } = registerHistory({
         seed,
@@ -215,8 +215,8 @@ test('verdicts are proved if values repeat, with or without injected stale reads
   );
 });
 
-test('the answer does not depend on value names, process ids, times, crashed reads or failed operations', () => {
-  fc.assert(
+test('the answer does not depend on value names, process ids, times, crashed reads or failed operations', async () => {
+  await fc.assert(
     fc.property(changedHistories, fc.integer({ min: 1, max: 1e9 }), (history, by) => {
       const answer = answerFor(history);
       const other = (value: unknown): unknown =>
@@ -249,8 +249,8 @@ test('the answer does not depend on value names, process ids, times, crashed rea
   );
 });
 
-test('a valid history stays valid without some of its reads, and with an additional crashed write', () => {
-  fc.assert(
+test('a valid history stays valid without some of its reads, and with an additional crashed write', async () => {
+  await fc.assert(
     fc.property(changedHistories, fc.nat(), (history, seed) => {
       fc.pre(answerFor(history) === true);
       const dropped = tabulate<CasRegisterOps>(

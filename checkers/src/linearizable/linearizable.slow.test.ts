@@ -143,9 +143,9 @@ const objects: readonly (readonly [Model<never, unknown>, readonly OperationChoi
 
 test.each(objects.map(([model, choices]) => [model.name, model, choices] as const))(
   'the checker agrees with brute force on a %s, and proves every verdict',
-  (_, model, choices) => {
+  async (_, model, choices) => {
     const found = { true: 0, false: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(histories(model, choices, { operations: 8 }), (history) => {
         const { valid } = compareWithReference(history, model);
         found[valid as never]++;
@@ -162,8 +162,8 @@ test.each(
   objects
     .filter(([model]) => 'closure' in model)
     .map(([model, choices]) => [model.name, model, choices] as const),
-)('the closure of a %s selects a legal part of a legal history', (_, model, choices) => {
-  fc.assert(
+)('the closure of a %s selects a legal part of a legal history', async (_, model, choices) => {
+  await fc.assert(
     fc.property(
       histories(model, choices, { operations: 8, correctShare: 0.97 }),
       fc.array(fc.boolean(), { minLength: 8, maxLength: 8 }),
@@ -182,7 +182,7 @@ test.each(
 
 /** Every write has a distinct value, as the zone algorithm requires. */
 const distinct = Array.from({ length: 9 }, (_, i) => i);
-test('zones agree with brute force on a register with unique values', () => {
+test('zones agree with brute force on a register with unique values', async () => {
   const choices: OperationChoices[] = [
     { f: 'read', inputs: [undefined], answers: [null, ...distinct] },
     { f: 'write', inputs: distinct, answers: [undefined] },
@@ -193,7 +193,7 @@ test('zones agree with brute force on a register with unique values', () => {
     },
   ];
   let zones = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(histories(models.casRegister, choices, { operations: 9 }), (history) => {
       const { facts } = compareWithReference(history, models.casRegister);
       if (String(facts['algorithm']).startsWith('zones')) zones++;
@@ -232,8 +232,8 @@ const wrongHints = fc.record(
 
 test.each(objects.map(([model, choices]) => [model.name, model, choices] as const))(
   'no wrong hint on a %s hides a violation, or causes a false positive',
-  (_, { name, initial, step }, choices) => {
-    fc.assert(
+  async (_, { name, initial, step }, choices) => {
+    await fc.assert(
       fc.property(
         histories({ name, initial, step }, choices, { operations: 6 }),
         wrongHints,

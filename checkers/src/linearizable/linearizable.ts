@@ -1,4 +1,3 @@
-import { groupBy } from '../tools/groups.ts';
 import type { Anomaly, CheckContext, Checker, Order, Verdict } from '../checker.ts';
 import type { History, Key, Operations } from '../history.ts';
 import type { Model } from '../model.ts';
@@ -140,7 +139,7 @@ const DISAGREEMENT =
   'if the model comes with this package, this is a bug; please report it with the history';
 
 function algorithmsOf(found: readonly KeyDecision[]): string {
-  const algorithms = groupBy(found, ({ algorithm }) => algorithm);
+  const algorithms = Map.groupBy(found, ({ algorithm }) => algorithm);
   if (algorithms.size === 0) return 'none: there was nothing to check';
   if (algorithms.size === 1) return found[0]?.algorithm;
   return [...algorithms].map(([algorithm, keys]) => `${algorithm}: ${keys.length} keys`).join('; ');

@@ -104,9 +104,9 @@ const releasedByAnother: Actions = {
 
 test.each(locks)(
   'the checker agrees with brute force on a %s, with crashes and rejections',
-  (name, model) => {
+  async (name, model) => {
     const found = { true: 0, false: 0 };
-    fc.assert(
+    await fc.assert(
       fc.property(actions, (random) => {
         const history = simulated(random, name === 'lock');
         fc.pre(history.length > 0);
@@ -123,8 +123,8 @@ test.each(locks)(
   },
 );
 
-test('the closure of a lock selects a legal part of a legal history, even if a process continues after a crash', () => {
-  fc.assert(
+test('the closure of a lock selects a legal part of a legal history, even if a process continues after a crash', async () => {
+  await fc.assert(
     fc.property(actions, fc.array(fc.boolean(), { minLength: 10, maxLength: 10 }), (random, choice) => {
       const all = [...simulated(random, true)];
       fc.pre(linearize(lock as unknown as Lock, all) !== false);
@@ -143,8 +143,8 @@ const loads = fc.record({
   clients: fc.integer({ min: 1, max: 10 }),
 });
 
-test.each(locks)('histories of a correct %s are valid, with a correct proof', (name, model) => {
-  fc.assert(
+test.each(locks)('histories of a correct %s are valid, with a correct proof', async (name, model) => {
+  await fc.assert(
     fc.property(loads, fc.constantFrom(0, 0.02), (load, crashed) => {
       const history: History = lockHistory({ ...load, crashed, owned: name === 'lock' });
       const verdict = judge(history, model);
@@ -155,9 +155,9 @@ test.each(locks)('histories of a correct %s are valid, with a correct proof', (n
   );
 });
 
-test('a token granted twice and a lock granted twice are detected and shown', () => {
+test('a token granted twice and a lock granted twice are detected and shown', async () => {
   const model = lock as unknown as Lock;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(), fc.nat(), fc.boolean(), (seed, pick, token) => {
       const history: History = lockHistory({ seed, operations: 200, clients: 3, owned: true });
       // We sort the acquires by token, which gives the order in which the lock was granted.

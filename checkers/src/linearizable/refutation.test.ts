@@ -168,11 +168,11 @@ function statesBefore(model: AnyModel, ops: readonly Operation[], at: number): u
 const check = (model: unknown, history: History): Verdict =>
   linearizable(model as AnyModel, { proof: true }).check(history, unlimited()) as Verdict;
 
-function forViolations(
+async function forViolations(
   model: AnyModel,
   choices: readonly OperationChoices[],
   holds: (anomaly: Anomaly, ops: readonly Operation[]) => void,
-): void {
+): Promise<void> {
   let violations = 0;
   const property = fc.property(histories(model, choices, { operations: 7, correctShare: 0.7 }), (history) => {
     const [anomaly] = check(model, history).anomalies;
@@ -180,25 +180,25 @@ function forViolations(
     violations++;
     holds(anomaly, [...history]);
   });
-  fc.assert(property, { numRuns: runs(300) });
+  await fc.assert(property, { numRuns: runs(300) });
   onFixedSeed(() => {
     expect(violations).toBeGreaterThan(0);
   });
 }
 
 describe.each(own)('%s without hints', (_, model, choices) => {
-  test('gets the verdict of brute force, with a proof that verifies', () => {
+  test('gets the verdict of brute force, with a proof that verifies', async () => {
     const property = fc.property(histories(model, choices, { operations: 7 }), (history) => {
       const verdict = check(model, history);
       const ops = [...history];
       expect(verdict.valid).toBe(finalStates(model, ops, successful(ops)).length > 0);
       expect(verify(verdict, history, model)).toBeUndefined();
     });
-    fc.assert(property, { numRuns: runs(300) });
+    await fc.assert(property, { numRuns: runs(300) });
   });
 
-  test('a counterexample is illegal whichever other operations take effect, and none of its operations can be left out', () => {
-    forViolations(model, choices, ({ operations, since = NaN }, ops) => {
+  test('a counterexample is illegal whichever other operations take effect, and none of its operations can be left out', async () => {
+    await forViolations(model, choices, ({ operations, since = NaN }, ops) => {
       const shown = operations.map((id) => ops[id]);
       const earlier = successful(ops).filter((op) => op.return < since);
       expect(finalStates(model, ops, [...earlier, ...shown])).toEqual([]);
@@ -211,8 +211,8 @@ describe.each(own)('%s without hints', (_, model, choices) => {
     });
   });
 
-  test('the states are exactly the possible ones, and none is left after the impossible response', () => {
-    forViolations(model, choices, ({ canBe = [], since = NaN, impossible }, ops) => {
+  test('the states are exactly the possible ones, and none is left after the impossible response', async () => {
+    await forViolations(model, choices, ({ canBe = [], since = NaN, impossible }, ops) => {
       expect(canBe.at(-1)).toEqual({ operation: impossible, edge: 'return', states: [], count: 0 });
       expect(canBe.at(-2)?.count).toBeGreaterThan(0);
       const eventOf = (i: number): number => ops[canBe[i].operation as number][canBe[i].edge ?? 'call'];
@@ -227,8 +227,8 @@ describe.each(own)('%s without hints', (_, model, choices) => {
 });
 
 describe.each([...own, ...builtIn])('a violation of %s', (_, model, choices) => {
-  test('has the longest legal order', () => {
-    forViolations(model, choices, ({ longestOrder }, ops) => {
+  test('has the longest legal order', async () => {
+    await forViolations(model, choices, ({ longestOrder }, ops) => {
       const all = [...allRuns(model, ops, successful(ops))];
       const found = all.filter(
         ({ order }) => order.map(({ id }) => id).join() === longestOrder?.operations.join(),
@@ -240,8 +240,8 @@ describe.each([...own, ...builtIn])('a violation of %s', (_, model, choices) => 
     });
   });
 
-  test('is marked at an operation that its sentence names', () => {
-    forViolations(model, choices, ({ kind, explanation, operations, impossible = NaN, canBe }, ops) => {
+  test('is marked at an operation that its sentence names', async () => {
+    await forViolations(model, choices, ({ kind, explanation, operations, impossible = NaN, canBe }, ops) => {
       expect(operations).toContain(impossible);
       expect(canBe?.at(-1)?.operation).toBe(impossible);
       // The explanation must identify the client of the impossible operation. There are two exceptions: a lost write is
@@ -306,7 +306,7 @@ test('a model may depend on the time of an operation', () => {
   expect(check(limiter, historyFromPicture(picture(false))).anomalies[0]?.impossible).toBe(1);
 });
 
-test('states are the same only if their contents and their order are', () => {
+test('states are the same only if their contents and their order are', async () => {
   const state = fc.anything({
     withMap: true,
     withSet: true,
@@ -316,7 +316,7 @@ test('states are the same only if their contents and their order are', () => {
     values: [fc.constantFrom(1, '1', null, undefined, NaN)],
     key: fc.constantFrom('a', 'b'),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(state, state, (a, b) => {
       expect(identityOf(structuredClone(a))).toBe(identityOf(a));
       expect(Object.is(identityOf(a), identityOf(b))).toBe(fc.stringify(a) === fc.stringify(b));

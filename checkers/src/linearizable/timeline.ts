@@ -1,5 +1,4 @@
 import { firstWhere } from '../tools/binary-search.ts';
-import { groupBy } from '../tools/groups.ts';
 import type { History } from '../history.ts';
 import { FAIL, OK } from '../history/outcome-codes.ts';
 import { densePositions, type Positions } from './register/positions.ts';
@@ -135,7 +134,7 @@ function classes(
   events: Int32Array,
   { call, return: returned }: Pick<History, 'call' | 'return'>,
 ): OptionalClass[] {
-  const groups = groupBy(
+  const groups = Map.groupBy(
     optional.filter(({ kind }) => kind !== undefined),
     ({ kind }) => kind,
   );

@@ -17,9 +17,9 @@ const loads = fc.record({
   crashed: fc.constantFrom(0, 0.1),
 });
 
-test('an order reported by the system is used as the proof if it is correct, and does not change the answer otherwise', () => {
+test('an order reported by the system is used as the proof if it is correct, and does not change the answer otherwise', async () => {
   let followed = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(loads, fc.array(fc.tuple(fc.nat(), fc.nat()), { maxLength: 3 }), (load, changes) => {
       const { history } = registerHistory({ ...load, cas: true, values: 3 });
       const judge = (witness?: readonly number[]): Verdict =>

@@ -18,7 +18,6 @@ import { decimalSum } from '../decimal-sum.ts';
 import type { Key, Operation } from '../history.ts';
 import { amountOf, valueReturned } from '../linearizable/models/counter.ts';
 import type { Budget } from '../tools/budget.ts';
-import { groupBy } from '../tools/groups.ts';
 import { minimise } from '../tools/minimise.ts';
 
 /** Histories with more operations than this are not searched. */
@@ -34,7 +33,7 @@ export function sumsWithoutInterleaving(
   budget: Budget,
 ): Anomaly | undefined {
   const all = operations.filter(({ f, outcome }) => outcome === 'ok' || (outcome === 'info' && f !== 'read'));
-  const counters = [...groupBy(all, ({ key }) => key).values()];
+  const counters = [...Map.groupBy(all, ({ key }) => key).values()];
   const isRefuted = (some: readonly Operation[]): boolean =>
     some.length <= MAX_OPERATIONS && !mayHaveInterleaving(some, budget);
   const part = [...counters, ...(counters.length > 1 ? [all] : [])].find(isRefuted);
@@ -69,7 +68,9 @@ export function sumsWithoutInterleaving(
  * may take effect at any time, or never.
  */
 function mayHaveInterleaving(operations: readonly Operation[], budget: Budget): boolean {
-  const sessions = [...groupBy(operations, (each) => (each.outcome === 'ok' ? each.session : each)).values()];
+  const sessions = [
+    ...Map.groupBy(operations, (each) => (each.outcome === 'ok' ? each.session : each)).values(),
+  ];
   const positions = sessions.map(() => 0);
   const sums = new Map<Key | undefined, number>();
   const visited = new Set<string>();

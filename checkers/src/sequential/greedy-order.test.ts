@@ -39,7 +39,7 @@ function orderOf(history: History): number[] | undefined {
   return order && Array.from(order, (t) => txns.operation[t]);
 }
 
-test('every order that it returns is legal', () => {
+test('every order that it returns is legal', async () => {
   const loads = fc.record({
     seed: fc.nat(),
     operations: fc.integer({ min: 4, max: 40 }),
@@ -50,7 +50,7 @@ test('every order that it returns is legal', () => {
     behind: fc.nat(2),
   });
   let [found, all] = [0, 0];
-  fc.assert(
+  await fc.assert(
     fc.property(loads, (load) => {
       const history = anyHistory(registerHistory(load).history);
       const order = orderOf(history);

@@ -74,8 +74,8 @@ const outcomeFor = (fraction: number): SimulatedTransaction['t'] =>
 
 const seeds = fc.integer({ min: 0, max: 2 ** 31 - 1 });
 
-test('the frontier search agrees with brute force if values repeat', () => {
-  fc.assert(
+test('the frontier search agrees with brute force if values repeat', async () => {
+  await fc.assert(
     fc.property(seeds, fc.integer({ min: 3, max: 6 }), (seed, count) => {
       const txns = fromSimulation(repeating(seed, count));
       const order = searchFrontiers(txns, new Budget());
@@ -113,8 +113,8 @@ test('the frontier search decides a history with deletes, two values and times t
   expect(replay(asRegisters(txns), order) ?? respects(txns, order, 'sessions')).toBe(undefined);
 });
 
-test('the version order and the frontier search agree if values are unique', () => {
-  fc.assert(
+test('the version order and the frontier search agree if values are unique', async () => {
+  await fc.assert(
     fc.property(seeds, fc.constantFrom('dirty', 'serializable' as const), (seed, isolation) => {
       const txns = simulate({
         kind: 'register',
@@ -135,8 +135,8 @@ test('the version order and the frontier search agree if values are unique', () 
   );
 });
 
-test('sequential consistency implies every causal consistency and the session guarantees', () => {
-  fc.assert(
+test('sequential consistency implies every causal consistency and the session guarantees', async () => {
+  await fc.assert(
     fc.property(seeds, (seed) => {
       const txns = simulate({
         kind: 'register',

@@ -117,8 +117,8 @@ test.for(['A add x 1, B add x 2, C read x 1, D read x 2', 'A add x 1, B add y 1,
   },
 );
 
-test('counters are sequential exactly if the same additions to sets are', () => {
-  fc.assert(
+test('counters are sequential exactly if the same additions to sets are', async () => {
+  await fc.assert(
     fc.property(fc.nat(), (seed) => {
       const ofSet = replicated('set', SESSION_GUARANTEES, seed, 12).flatMap((action) =>
         action.type ? [] : { ...action, node: undefined },
@@ -248,8 +248,8 @@ function asCounter(ofSets: readonly Action[]): Action[] {
 describe.for(['set', 'set with removals', 'counter', 'counter with decreases'] as const)(
   'a replicated %s',
   (kind) => {
-    test('causes no false positive under the guarantees that it provides', () => {
-      fc.assert(
+    test('causes no false positive under the guarantees that it provides', async () => {
+      await fc.assert(
         fc.property(fc.nat(), fc.subarray([...SESSION_GUARANTEES], { minLength: 1 }), (seed, guarantees) => {
           const history = historyOf(replicated(kind, guarantees, seed, 40));
           const { anomalies } = sessions({ guarantees }).check(history, unlimited()) as Verdict;
@@ -259,8 +259,8 @@ describe.for(['set', 'set with removals', 'counter', 'counter with decreases'] a
       );
     });
 
-    test('is causal if it keeps all four', () => {
-      fc.assert(
+    test('is causal if it keeps all four', async () => {
+      await fc.assert(
         fc.property(fc.nat(), (seed) => {
           expect(verdictOf('causal', historyOf(replicated(kind, SESSION_GUARANTEES, seed, 40))).valid).toBe(
             true,
@@ -288,8 +288,8 @@ test.for(SESSION_GUARANTEES)('sets and counters that keep no guarantee violate %
   }
 });
 
-test('a counter whose sums show all their additions gets the verdict of the same history as a set', () => {
-  fc.assert(
+test('a counter whose sums show all their additions gets the verdict of the same history as a set', async () => {
+  await fc.assert(
     fc.property(
       fc.nat(),
       fc.subarray([...SESSION_GUARANTEES]),

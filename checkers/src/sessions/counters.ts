@@ -20,7 +20,6 @@ import { amountOf, valueReturned } from '../linearizable/models/counter.ts';
 import { joinNames } from '../phrases.ts';
 import { firstWhere } from '../tools/binary-search.ts';
 import type { Budget } from '../tools/budget.ts';
-import { groupBy } from '../tools/groups.ts';
 import type { WrongReads } from './future-reads.ts';
 import { hasDependencies, REQUIREMENTS, type SessionGuarantee } from './guarantees.ts';
 
@@ -112,7 +111,7 @@ export class Counters {
           });
       }
     }
-    for (const accesses of groupBy(all, ({ counter }) => counter).values()) addSums(accesses, hasClock);
+    for (const accesses of Map.groupBy(all, ({ counter }) => counter).values()) addSums(accesses, hasClock);
     const reads = all.filter(({ sum }) => sum);
     this.reads = reads.length;
     this.revealing = reads.filter(({ sum, operation }) =>
@@ -120,7 +119,7 @@ export class Counters {
         (addition) => addition.operation.session !== operation.session,
       ),
     ).length;
-    this.#sessions = [...groupBy(all, ({ operation }) => operation.session).values()];
+    this.#sessions = [...Map.groupBy(all, ({ operation }) => operation.session).values()];
     this.#counters = keys.size;
   }
 

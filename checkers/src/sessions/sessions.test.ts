@@ -185,8 +185,8 @@ test('a thin-air read violates every guarantee', () => {
 });
 
 describe('the store of Terry et al.', () => {
-  test('causes no false positive under the guarantees that it provides, alone or together', () => {
-    fc.assert(
+  test('causes no false positive under the guarantees that it provides, alone or together', async () => {
+    await fc.assert(
       fc.property(
         fc.nat(),
         fc.subarray([...SESSION_GUARANTEES], { minLength: 1 }),

@@ -16,7 +16,7 @@ import { canonical, mapKey } from '../history/values.ts';
 import { asKey, phrase } from '../phrase.ts';
 import { printed } from '../phrases.ts';
 import type { Budget } from '../tools/budget.ts';
-import { groupBy, numberIn } from '../tools/groups.ts';
+import { numberIn } from '../tools/groups.ts';
 import { TransactionsBuilder } from '../transactions/builder.ts';
 import type { ListPart, Transactions } from '../transactions/columns.ts';
 import { anomaly, examplesOf } from '../verdict-from.ts';
@@ -175,14 +175,14 @@ function elementsFoundBy({ f, input, output }: Operation): readonly unknown[] {
  * read.
  */
 export function duplicateElements(operations: readonly Operation[]): WrongReads {
-  const additions = groupBy(
+  const additions = Map.groupBy(
     operations.filter(({ f, outcome }) => f === 'add' && outcome !== 'fail'),
     ({ key, input }) => canonical([key ?? null, input]),
   );
   const anomalies = operations.flatMap((read) => {
     const found = elementsFoundBy(read);
     if (new Set(found.map(mapKey)).size === found.length) return [];
-    for (const [value, ...others] of groupBy(found, mapKey).values()) {
+    for (const [value, ...others] of Map.groupBy(found, mapKey).values()) {
       const added = additions.get(canonical([read.key ?? null, value])) ?? [];
       if (added.length === 0 || added.length > others.length) continue;
       const explanation = phrase`Session ${read.session} found ${others.length + 1} copies of ${printed(value)} in ${read.key === undefined ? UNNAMED_SET : asKey(read.key)}, although it was not added that many times.`;

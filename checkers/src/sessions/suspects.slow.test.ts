@@ -54,7 +54,7 @@ function makeStale(history: readonly SimulatedTransaction[], [which, back]: read
   Object.assign(read, earlier.at(-back));
 }
 
-test('the suspects are exactly the sessions whose reads have no order of their own', () => {
+test('the suspects are exactly the sessions whose reads have no order of their own', async () => {
   const loads = fc.record({
     store: fc.constantFrom('CM', 'CM', 'CC', 'CCv' as const),
     seed: fc.nat(),
@@ -65,7 +65,7 @@ test('the suspects are exactly the sessions whose reads have no order of their o
     timeouts: fc.constantFrom(0, 0.02),
   });
   const staleReads = fc.array(fc.tuple(fc.nat(), fc.integer({ min: 1, max: 10 })), { maxLength: 10 });
-  fc.assert(
+  await fc.assert(
     fc.property(loads, staleReads, (load, stale) => {
       const history = replicatedHistory({ ...load, transactions: 600, replicas: 3 });
       for (const each of stale) makeStale(history, each);

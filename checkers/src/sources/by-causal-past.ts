@@ -1,5 +1,4 @@
 import { OK } from '../history/outcome-codes.ts';
-import { groupBy } from '../tools/groups.ts';
 import { INITIAL, nodeOf } from '../transactions/columns.ts';
 import type { Alternative } from './choices.ts';
 import { horizonsOf } from './horizon.ts';
@@ -187,7 +186,7 @@ class Past {
  */
 function previousAtNode({ txns, order }: OpenReads): Int32Array {
   const previous = new Int32Array(txns.length).fill(-1);
-  const byNode = groupBy(order, (t) => nodeOf(txns, t));
+  const byNode = Map.groupBy(order, (t) => nodeOf(txns, t));
   for (const all of byNode.size > 1 ? byNode.values() : []) {
     const answered: number[] = [];
     for (const t of all) {

@@ -98,9 +98,13 @@ const observes = (operations: readonly SmallOperation[]): boolean =>
   operations.some(({ outcome, reads }) => outcome === 'ok' && reads.length > 0);
 
 /** Asserts that the checkers agree with their definitions, and that both verdicts occur. */
-function assertAgreement(histories: typeof registers, models: fc.Arbitrary<Model>, cases: number): void {
+async function assertAgreement(
+  histories: typeof registers,
+  models: fc.Arbitrary<Model>,
+  cases: number,
+): Promise<void> {
   const answers = new Set<boolean>();
-  fc.assert(
+  await fc.assert(
     fc.property(histories.filter(observes), models, fc.boolean(), (operations, model, hasTimes) => {
       const [checker, ...definitions] = model;
       const allHold = (further: Definition): boolean =>
@@ -123,9 +127,9 @@ function assertAgreement(histories: typeof registers, models: fc.Arbitrary<Model
 
 describe('with deletes, repeated values, compare-and-sets, unknown outcomes and transactions, the verdict is that of the definition:', () => {
   test.for(Object.entries(MODELS))('%s', ([, model]) => assertAgreement(registers, fc.constant(model), 600));
-  test('any guarantees together', () => {
+  test('any guarantees together', async () => {
     const several = fc.subarray([...SESSION_GUARANTEES], { minLength: 2 });
-    assertAgreement(
+    await assertAgreement(
       registers,
       several.map((guarantees) => ofGuarantees(...guarantees)),
       1500,
@@ -139,9 +143,9 @@ describe('with lists, the verdict is that of the definition:', () => {
   );
 });
 
-test('what the interleavings of the sessions decide is true of causal consistency', () => {
+test('what the interleavings of the sessions decide is true of causal consistency', async () => {
   const answers = new Set<unknown>();
-  fc.assert(
+  await fc.assert(
     fc.property(registers.filter(observes), (operations) => {
       const txns = transactionsOf(historyOfSmall(operations));
       const { valid } = byInterleavings(txns, unlimited(), { name: 'causal', isConvergent: true }) ?? {};
@@ -155,8 +159,8 @@ test('what the interleavings of the sessions decide is true of causal consistenc
   });
 });
 
-test('a model that holds implies the weaker ones of the consistency map, and causal models imply the guarantees together', () => {
-  fc.assert(
+test('a model that holds implies the weaker ones of the consistency map, and causal models imply the guarantees together', async () => {
+  await fc.assert(
     fc.property(fc.oneof(registers, lists).filter(observes), (operations) => {
       const names = Object.keys(MODELS) as (keyof typeof MODELS)[];
       const valid = new Map(names.map((name) => [name, verdictOf(MODELS[name][0], operations).valid]));

@@ -2,7 +2,6 @@ import type { CheckContext, Verdict } from '../checker.ts';
 import { extentOfExamples } from '../extent.ts';
 import { searchFrontiers, withoutInterleaving } from '../sequential/frontiers.ts';
 import { Budget } from '../tools/budget.ts';
-import { groupBy } from '../tools/groups.ts';
 import { keyName } from '../transactions/anomaly-phrases.ts';
 import type { Transactions } from '../transactions/columns.ts';
 import { asRegisters, listsAsValues } from '../transactions/registers/initial-writes.ts';
@@ -60,7 +59,7 @@ export function byInterleavings(
     searchFrontiers(asRegisters(part), new Budget(context));
   const isSingle = txns.start.every((m, t) => t === 0 || m - txns.start[t - 1] <= 1);
   const singles = [...txns.outcome.keys()].filter((t) => isSingle && txns.start[t] < txns.start[t + 1]);
-  for (const [k, rows] of model.isConvergent ? groupBy(singles, (t) => txns.key[txns.start[t]]) : []) {
+  for (const [k, rows] of model.isConvergent ? Map.groupBy(singles, (t) => txns.key[txns.start[t]]) : []) {
     const register = selectTransactions(txns, Int32Array.from(rows)).transactions;
     if (searchOf(register) !== false) continue;
     const members = withoutInterleaving(register, quarterOf(context, QUICK_MS));

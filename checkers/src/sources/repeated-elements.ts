@@ -1,7 +1,6 @@
 import type { Verdict } from '../checker.ts';
 import { FAIL } from '../history/outcome-codes.ts';
 import type { Budget } from '../tools/budget.ts';
-import { groupBy } from '../tools/groups.ts';
 import { APPEND, LIST, transactionOf, UNREAD, type Transactions } from '../transactions/columns.ts';
 import { writersOf } from '../transactions/writers.ts';
 import { Choices } from './choices.ts';
@@ -79,7 +78,7 @@ class Copies {
       (m) => kind[m] === APPEND && isRepeated[value[m]] && outcome[of(m)] !== FAIL,
     );
     this.#txns = txns;
-    this.#appends = groupBy(
+    this.#appends = Map.groupBy(
       appends.sort((a, b) => call[of(a)] - call[of(b)]),
       (m) => value[m],
     );
@@ -125,7 +124,7 @@ class Copies {
         versionKey.push(txns.key[m]);
         value[m] = versionValue.push(txns.versionValue[version]) - 1;
       }
-    const copiesByRead = groupBy(this.in(part), (copy) => this.#copies[copy].read);
+    const copiesByRead = Map.groupBy(this.in(part), (copy) => this.#copies[copy].read);
     const elements: number[] = [];
     for (let m = 0; m < kind.length; m++) {
       if (kind[m] !== LIST) continue;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { CheckContext, Checker, Verdict } from '../checker.ts';
 import type { History, HistoryEvent, Operation, Outcome } from '../history.ts';
 import { tabulate } from '../history/tabulate.ts';

@@ -90,7 +90,7 @@ export function testNeutralChanges(checkerCases: readonly CheckerCase[]): void {
       const valid = async (events: Events): Promise<Verdict['valid']> =>
         (await checker.check(tabulated(events), unlimited())).valid;
       await fc.assert(
-        fc.asyncProperty(
+        fc.property(
           fc.nat(),
           fc.nat(),
           fc.nat(),
@@ -123,7 +123,7 @@ export function testNeutralChanges(checkerCases: readonly CheckerCase[]): void {
     '$name: a valid history stays valid without some of its reads',
     async ({ checker, history }) => {
       await fc.assert(
-        fc.asyncProperty(fc.nat(), fc.nat(), async (seed, pick) => {
+        fc.property(fc.nat(), fc.nat(), async (seed, pick) => {
           const events = eventsOf(history(24, seed));
           const withFewerReads = events.filter((event) => !isRead(event) || (event.process + pick) % 2 === 0);
           expect((await checker.check(tabulated(events), unlimited())).valid).not.toBe(false);
@@ -138,7 +138,7 @@ export function testNeutralChanges(checkerCases: readonly CheckerCase[]): void {
     '$name: an operation that the checker does not know is no evidence, unless it failed',
     async ({ checker, history }) => {
       await fc.assert(
-        fc.asyncProperty(
+        fc.property(
           fc.nat(),
           fc.nat(),
           fc.nat(),
@@ -173,7 +173,7 @@ export function testNeutralChanges(checkerCases: readonly CheckerCase[]): void {
     '$name: nothing later excuses a violation',
     async ({ checker, history }) => {
       await fc.assert(
-        fc.asyncProperty(fc.nat(), fc.nat(), fc.nat(), async (seed, pick, length) => {
+        fc.property(fc.nat(), fc.nat(), fc.nat(), async (seed, pick, length) => {
           const answered = eventsOf(history(16, seed));
           const events = withOldAnswer(answered, pick);
           const begin = events.slice(0, 1 + (length % events.length));

@@ -73,33 +73,36 @@ export function testViolations(rows: readonly Row[]): void {
     rows.flatMap(({ injections, ...row }) =>
       Object.entries(injections).map(([kind, injection]) => ({ ...row, kind, injection })),
     ),
-  )('$name: a violation is detected and shown: $kind', ({ checker, history: makeHistory, injection }) => {
-    let injected = 0;
-    fc.assert(
-      fc.property(fc.nat(), fc.nat(), (seed, pick) => {
-        const valid = makeHistory(seed);
-        // The verdict may be unknown if the history is too short, but it must not be a violation.
-        expect((checker.check(valid, unlimited()) as Verdict).valid).not.toBe(false);
-        const added = injection(sampleOf(valid, pick));
-        if (added === undefined) return;
-        injected++;
-        const { history, suspects } = inject(valid, added);
-        const verdict = checker.check(history, unlimited()) as Verdict;
-        expect(verdict.valid).toBe(false);
-        const shown = verdict.anomalies.flatMap(({ operations }) => operations);
-        expect(shown.filter((id) => suspects.includes(id))).not.toEqual([]);
-        expect(verdict.extents).not.toEqual([]);
-        // Only one violation was added, so if the checker reports a lower bound on the number of affected operations,
-        // that bound must not exceed 1.
-        for (const { affected, total, atLeast } of verdict.extents ?? [])
-          expect(affected).toBeLessThanOrEqual(atLeast ? 1 : total);
-      }),
-      { numRuns: runs(10) },
-    );
-    onFixedSeed(() => {
-      expect(injected).toBeGreaterThan(0);
-    });
-  });
+  )(
+    '$name: a violation is detected and shown: $kind',
+    async ({ checker, history: makeHistory, injection }) => {
+      let injected = 0;
+      await fc.assert(
+        fc.property(fc.nat(), fc.nat(), (seed, pick) => {
+          const valid = makeHistory(seed);
+          // The verdict may be unknown if the history is too short, but it must not be a violation.
+          expect((checker.check(valid, unlimited()) as Verdict).valid).not.toBe(false);
+          const added = injection(sampleOf(valid, pick));
+          if (added === undefined) return;
+          injected++;
+          const { history, suspects } = inject(valid, added);
+          const verdict = checker.check(history, unlimited()) as Verdict;
+          expect(verdict.valid).toBe(false);
+          const shown = verdict.anomalies.flatMap(({ operations }) => operations);
+          expect(shown.filter((id) => suspects.includes(id))).not.toEqual([]);
+          expect(verdict.extents).not.toEqual([]);
+          // Only one violation was added, so if the checker reports a lower bound on the number of affected operations,
+          // that bound must not exceed 1.
+          for (const { affected, total, atLeast } of verdict.extents ?? [])
+            expect(affected).toBeLessThanOrEqual(atLeast ? 1 : total);
+        }),
+        { numRuns: runs(10) },
+      );
+      onFixedSeed(() => {
+        expect(injected).toBeGreaterThan(0);
+      });
+    },
+  );
 }
 
 function sampleOf(history: History, pick: number): Sample {

@@ -72,8 +72,8 @@ describe.each(stores)('the store $store', ({ store, steps, keeps, violates }) =>
     expect(violates.map((check) => check(txns).valid)).toEqual(violates.map(() => false));
   });
 
-  test('keeps its model in every shape, and one wrong read near the end has a short proof', () => {
-    fc.assert(
+  test('keeps its model in every shape, and one wrong read near the end has a short proof', async () => {
+    await fc.assert(
       fc.property(shapes, (shape) => {
         expect(keeps(historyOf(shape), limitedWork()).valid).toBe(true);
         const { valid, anomalies } = keeps(historyOf({ ...shape, hasViolation: true }), limitedWork());

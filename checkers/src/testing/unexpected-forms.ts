@@ -6,7 +6,6 @@ import type { Checker } from '../checker.ts';
 import type { History, HistoryEvent, Operations } from '../history.ts';
 import { tabulate } from '../history/tabulate.ts';
 import { runs } from '../linearizable/testing/reference-comparison.ts';
-import { groupBy } from '../tools/groups.ts';
 import { eventsOf } from './events.ts';
 
 /** The ways in which a client may record a correct value in the wrong form, or a failure in its place. */
@@ -71,13 +70,13 @@ export async function assertNoAccusation<Ops extends Operations>(
     isEverywhere: fc.boolean(),
   });
   await fc.assert(
-    fc.asyncProperty(fc.nat(), fc.infiniteStream(fc.noBias(choice)), async (seed, choices) => {
+    fc.property(fc.nat(), fc.iterator(fc.noBias(choice), { minLength: Infinity }), async (seed, choices) => {
       const events = eventsOf(historyOf(seed));
       const parts = events.flatMap(({ type, f, value }, i) =>
         type === 'ok' ? [...partsOf(value, i, String(f), [])] : [],
       );
       expect(parts.length).toBeGreaterThan(0);
-      for (const [kind, alike] of groupBy(parts, (part) => part.kind)) {
+      for (const [kind, alike] of Map.groupBy(parts, (part) => part.kind)) {
         const { how, which, isEverywhere } = choices.next().value as Choice;
         const distorted: HistoryEvent[] = [...events];
         for (const { event, path } of isEverywhere ? alike : [alike[which % alike.length]])

@@ -27,8 +27,7 @@ export function mapMsAfter(checkMs: number): number {
 
 /**
  * Returns the CPU time of this thread, in ms. This clock limits the time spent on checking additional consistency
- * models, so that a busy machine gets the same results as an idle one. In browsers and before Node 22.19, it falls back
- * to real time.
+ * models, so that a busy machine gets the same results as an idle one. In browsers, it falls back to real time.
  */
 export function processorTime(): number {
   const { process } = globalThis as {

@@ -1,15 +1,3 @@
-/** A replacement for `Map.groupBy`, which is not available in Node 20. */
-export function groupBy<Item, Name>(items: Iterable<Item>, nameOf: (item: Item) => Name): Map<Name, Item[]> {
-  const groups = new Map<Name, Item[]>();
-  for (const item of items) {
-    const name = nameOf(item);
-    const group = groups.get(name);
-    if (group) group.push(item);
-    else groups.set(name, [item]);
-  }
-  return groups;
-}
-
 /**
  * Integers divided into numbered groups. The members of group `g` are `members[start[g]] … members[start[g + 1] − 1]`.
  */

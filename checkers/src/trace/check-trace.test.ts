@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { onFixedSeed, runs } from '../linearizable/testing/reference-comparison.ts';
 import { checkTrace } from './check-trace.ts';
@@ -79,9 +79,9 @@ test('an action that changes its state is an error', () => {
   expect(() => checkTrace(careless, traceOf('n1 Push'))).toThrow('changed the state []');
 });
 
-test('states have the same text exactly if they have the same contents', () => {
+test('states have the same text exactly if they have the same contents', async () => {
   expect(stateText({ b: new Set([2, 1]), a: new Map([['k', [1]]]) })).toBe('{a: {"k" → [1]}, b: {1, 2}}');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.json({ maxDepth: 2 }), fc.json({ maxDepth: 2 }), (a, b) => {
       if (stateText(JSON.parse(a)) === stateText(JSON.parse(b))) expect(JSON.parse(a)).toEqual(JSON.parse(b));
     }),
@@ -145,9 +145,9 @@ function bruteForce(
   return Math.max(left[0]?.time ?? Infinity, ...after);
 }
 
-test('the verdict and the first unexplained event are those of brute force', () => {
+test('the verdict and the first unexplained event are those of brute force', async () => {
   const answers = new Set<unknown>();
-  fc.assert(
+  await fc.assert(
     fc.property(machines, traces, (specification, events) => {
       const { valid, anomalies } = checkTrace(specification, events);
       answers.add(valid);

@@ -3,7 +3,6 @@ import type { Anomaly, Verdict } from '../checker.ts';
 import { extent } from '../extent.ts';
 import { count, joinNames } from '../phrases.ts';
 import { Budget, whyUnknown } from '../tools/budget.ts';
-import { groupBy } from '../tools/groups.ts';
 import { EXPLAINED_PER_KIND, verdictFrom } from '../verdict-from.ts';
 import { stateText, type Specification, type TraceEvent } from './specification.ts';
 
@@ -36,7 +35,7 @@ export function checkTrace<State>(
     return verdictFrom(checker, { reason });
   }
   const budget = new Budget(contextOf(options));
-  const byKey = groupBy(inOrderOfTime(events), ({ event }) => event.key);
+  const byKey = Map.groupBy(inOrderOfTime(events), ({ event }) => event.key);
   const stuck: Stuck<State>[] = [];
   let reason =
     events.length === 0 ? 'no node recorded an event, so no violation could be observed' : undefined;
@@ -122,7 +121,7 @@ function search<State>(
   budget: Budget,
 ): Stuck<State> | undefined {
   const { name, actions, clockErrorMs = Infinity } = specification;
-  const byNode = [...groupBy(steps, ({ event }) => event.node).values()];
+  const byNode = [...Map.groupBy(steps, ({ event }) => event.node).values()];
   const isLegal = (state: State): boolean => brokenInvariant(specification, state) === undefined;
   const stack: Position<State>[] = specification
     .initial(nodes)

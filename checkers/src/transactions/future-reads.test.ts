@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { History, Operation } from '../history.ts';
 import { tabulate } from '../history/tabulate.ts';
@@ -109,18 +109,21 @@ test.for([
   // If there are deletes (`null`), the checker may attribute a read to a delete that was called later, provided that
   // the delete changes nothing. A pass then guarantees only that some serial order exists.
   ['serializable', [1, 2, null], true],
-] as const)('%s agrees with brute force if the values %j repeat', ([level, written, mayPassWithFuture]) => {
-  const seen = new Set<unknown>();
-  fc.assert(
-    fc.property(transactionsOf(written), (history) => {
-      const { valid } = verdictOn(rwRegister({ level }), history);
-      const step = execute(level === 'read committed', mayPassWithFuture && valid === true);
-      expect([hasLegalOrder(history, new Map(), step, false), 'unknown']).toContain(valid);
-      seen.add(valid);
-    }),
-    { numRuns: runs(300) },
-  );
-  onFixedSeed(() => {
-    expect([...seen]).toEqual(expect.arrayContaining([true, false]));
-  });
-});
+] as const)(
+  '%s agrees with brute force if the values %j repeat',
+  async ([level, written, mayPassWithFuture]) => {
+    const seen = new Set<unknown>();
+    await fc.assert(
+      fc.property(transactionsOf(written), (history) => {
+        const { valid } = verdictOn(rwRegister({ level }), history);
+        const step = execute(level === 'read committed', mayPassWithFuture && valid === true);
+        expect([hasLegalOrder(history, new Map(), step, false), 'unknown']).toContain(valid);
+        seen.add(valid);
+      }),
+      { numRuns: runs(300) },
+    );
+    onFixedSeed(() => {
+      expect([...seen]).toEqual(expect.arrayContaining([true, false]));
+    });
+  },
+);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { onFixedSeed, runs } from '../linearizable/testing/reference-comparison.ts';
 import type { Operation } from '../history.ts';
@@ -59,9 +59,9 @@ const transactions = (write: 'append' | 'w') =>
         .toSorted((a, b) => a.called - b.called);
     });
 
-test.each(['append', 'w'] as const)('agrees with brute force on transactions with %s', (write) => {
+test.each(['append', 'w'] as const)('agrees with brute force on transactions with %s', async (write) => {
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(historiesOf(transactions(write)), (history) => {
       const isSerializable = hasLegalOrder(history, {}, execute('xy'), false);
       const areKeysLinearizable = ['x', 'y'].every((key) => hasLegalOrder(history, {}, execute(key)));
@@ -77,8 +77,8 @@ test.each(['append', 'w'] as const)('agrees with brute force on transactions wit
   });
 });
 
-test.each(['append', 'w'] as const)('with %s, the verdict does not need the other levels', (write) => {
-  fc.assert(
+test.each(['append', 'w'] as const)('with %s, the verdict does not need the other levels', async (write) => {
+  await fc.assert(
     fc.property(historiesOf(transactions(write)), fc.constantFrom(...LEVELS), (history, level) => {
       const checker = linearizableKeys({ level });
       const [first, whole] = [true, false].map((defers) => verdictOn(checker, history, defers));

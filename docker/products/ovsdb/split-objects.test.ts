@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { splitObjects } from './split-objects.ts';
 
-test('objects are found again, however the stream is cut into chunks', () => {
+test('objects are found again, however the stream is cut into chunks', async () => {
   const text = fc.string({ unit: fc.constantFrom('"', '\\', '{', '}', 'é', '😀'), maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(fc.record({ text, nested: fc.record({ text }) }), { maxLength: 4 }),
       fc.integer({ min: 1, max: 20 }),

@@ -25,11 +25,11 @@ test('fast quorums are the smallest with which recovery is unambiguous', () => {
   }
 });
 
-test('recovery finds each value that a fast quorum may have chosen, whoever responds', () => {
+test('recovery finds each value that a fast quorum may have chosen, whoever responds', async () => {
   const votes = fc
     .integer({ min: 1, max: 6 })
     .chain((n) => fc.array(fc.constantFrom(1, 1, 2, null), { minLength: n, maxLength: n }));
-  fc.assert(
+  await fc.assert(
     fc.property(votes, (cast) => {
       const n = cast.length;
       for (const quorum of subsets(n, classicQuorum(n))) {

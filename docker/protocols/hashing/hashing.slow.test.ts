@@ -7,8 +7,8 @@ import { modulo, ring, table } from './schemes.ts';
 const all = Array.from({ length: 8 }, (_, i) => `n${i + 1}`);
 const some = fc.subarray(all, { minLength: 2 });
 
-test('every slot is owned by a member', () => {
-  fc.assert(
+test('every slot is owned by a member', async () => {
+  await fc.assert(
     fc.property(some, some, (before, after) => {
       for (const scheme of [modulo, ring(16), table]) {
         const map = scheme(all, after, scheme(all, before));
@@ -20,8 +20,8 @@ test('every slot is owned by a member', () => {
   );
 });
 
-test('a table moves no more slots than necessary, and all shares are equal', () => {
-  fc.assert(
+test('a table moves no more slots than necessary, and all shares are equal', async () => {
+  await fc.assert(
     fc.property(some, fc.nat(7), (members, at) => {
       const map = table(all, members);
       const other = members.includes(all[at] as string)
@@ -38,8 +38,8 @@ test('a table moves no more slots than necessary, and all shares are equal', () 
   );
 });
 
-test('a ring moves slots only to a joining member', () => {
-  fc.assert(
+test('a ring moves slots only to a joining member', async () => {
+  await fc.assert(
     fc.property(some, fc.nat(7), (members, at) => {
       const joining = all[at] as string;
       fc.pre(!members.includes(joining));

@@ -24,9 +24,9 @@ const step = record({
   sourceIndex: replica,
 });
 
-test('vector clocks track replaced versions as exactly as a complete list of events', () => {
+test('vector clocks track replaced versions as exactly as a complete list of events', async () => {
   const { merge, covers } = vectorClocks(undefined);
-  assert(
+  await assert(
     property(array(step, { maxLength: 40 }), (steps) => {
       const copies: Copy[] = Array(REPLICAS).fill(EMPTY);
       const histories: EventHistory[] = Array.from(copies, () => ({ known: new Set(), current: new Set() }));

@@ -36,11 +36,11 @@ const contents = (log: Log): unknown => [
   ),
 ];
 
-test('after merge a log equals the leader’s, whatever it contained before', () => {
+test('after merge a log equals the leader’s, whatever it contained before', async () => {
   const terms = array(integer({ min: 1, max: 4 }), { maxLength: 12 }).map((them) =>
     them.toSorted((a, b) => a - b),
   );
-  assert(
+  await assert(
     property(terms, terms, nat(12), nat(12), (mine, leaders, agreeing, from) => {
       const common = Math.min(agreeing, mine.length, leaders.length);
       const theirs = leaders.map((term, i) => entry(term, i));
@@ -89,9 +89,9 @@ test('a snapshot replaces the entries that it includes, and later entries stay',
   expect([log.lastIncludedIndex, log.lastIndex, log.snapshot.state]).toEqual([4, 4, 'four']);
 });
 
-test('after a crash the log is in one of its earlier states, with a matching snapshot', () => {
+test('after a crash the log is in one of its earlier states, with a matching snapshot', async () => {
   const step = record({ kind: constantFrom('append', 'compact', 'install'), by: nat(5) });
-  assert(
+  await assert(
     property(array(step, { maxLength: 25 }), nat(), (steps, cut) => {
       const { log, records, reopen } = make();
       const states = [contents(log)];

@@ -4,8 +4,8 @@ import { expect, test } from 'vitest';
 import { signCookie, valueOf } from './cookie.ts';
 import { hmac } from './sha256.ts';
 
-test('the signature is HMAC-SHA256', () => {
-  fc.assert(
+test('the signature is HMAC-SHA256', async () => {
+  await fc.assert(
     fc.property(fc.string({ maxLength: 64 }), fc.string({ maxLength: 200 }), (secret, text) => {
       expect(hmac(secret, text)).toBe(createHmac('sha256', secret).update(text).digest('hex'));
     }),

@@ -39,8 +39,8 @@ const lengths = array(nat(4), { maxLength: 4 });
 const zxidsOf = (counts: readonly number[], from = 1): Zxid[] =>
   counts.flatMap((count, e) => Array.from({ length: count }, (_, i): Zxid => [from + e, i + 1]));
 
-test('after adopt a history equals the leader’s, whatever it contained and compacted before', () => {
-  assert(
+test('after adopt a history equals the leader’s, whatever it contained and compacted before', async () => {
+  await assert(
     property(lengths, lengths, lengths, tuple(nat(20), nat(20)), (common, mine, leaders, [a, b]) => {
       // The two histories share a prefix, and have no zxid in common after it, as Zab's epochs guarantee.
       const both = zxidsOf(common);
@@ -67,9 +67,9 @@ test('after adopt a history equals the leader’s, whatever it contained and com
   );
 });
 
-test('after a crash the history is in one of its earlier states, with a matching base', () => {
+test('after a crash the history is in one of its earlier states, with a matching base', async () => {
   const step = record({ kind: constantFrom('append', 'compact', 'adopt'), by: nat(5) });
-  assert(
+  await assert(
     property(array(step, { maxLength: 25 }), nat(), (steps, cut) => {
       const { history, records, reopen } = make();
       let epoch = 1;

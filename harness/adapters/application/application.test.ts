@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { endingOfError } from '../../drive/load/operation-errors.ts';
 import { application, type Application, type Check } from './application.ts';
@@ -90,7 +90,7 @@ const responses = fc.array(
 
 test('a failed assertion accuses the application exactly if all requests were answered', async () => {
   await fc.assert(
-    fc.asyncProperty(responses, async (all) => {
+    fc.property(responses, async (all) => {
       const isAnswered = all.every(
         ([method, , status]) =>
           (status >= 200 && status < 300) || (method === 'GET' && [404, 410].includes(status)),
@@ -107,7 +107,7 @@ test('a failed assertion accuses the application exactly if all requests were an
 test('the words of a response do not change how a call ends', async () => {
   const words = fc.constantFrom('not found', 'rate limit', 'already exists', 'expired', 'try again', 'xqzt');
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       responses,
       words,
       fc.constantFrom<() => unknown>(returns, throws, fails),
@@ -152,8 +152,8 @@ test('a check that comes to no result is not a violation', async () => {
   await expect(evaluate((() => 0) as unknown as Check)).rejects.toThrow('it returned 0');
 });
 
-test('an invariant sees all calls so far, and only the outcomes that were known when it began', () => {
-  fc.assert(
+test('an invariant sees all calls so far, and only the outcomes that were known when it began', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.nat(5)), fc.nat(), (steps, position) => {
       const log = new CallLog();
       const ends = new Map<number, () => void>();

@@ -1,7 +1,7 @@
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import { seeded } from '../../random.ts';
 import { startProgram } from '../../support/start-program.ts';
@@ -18,9 +18,9 @@ import {
 } from './schedule.ts';
 import { commandsIn } from './templates.ts';
 
-test('commands run only beside those that their roles allow', () => {
+test('commands run only beside those that their roles allow', async () => {
   const names = fc.subarray(ROLES.flatMap((role) => [`${role}_a`, `${role}_b`]));
-  fc.assert(
+  await fc.assert(
     fc.property(names, fc.nat(), fc.array(fc.nat(9), { size: 'medium' }), (all, seed, steps) => {
       const random = seeded(seed);
       const drivers = new Drivers(selectCommands(all, random), 3);

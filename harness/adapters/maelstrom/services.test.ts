@@ -32,7 +32,7 @@ const register = linearizable(casRegister);
 test('lin-kv is linearizable; seq-kv is sequentially consistent, but not always linearizable', async () => {
   let stale = 0;
   await fc.assert(
-    fc.asyncProperty(fc.nat(), async (seed) => {
+    fc.property(fc.nat(), async (seed) => {
       expect(await isValid(register, randomHistory('lin-kv', seed))).toBe(true);
       const sequentialHistory = randomHistory('seq-kv', seed);
       expect(await isValid(sequential(), sequentialHistory)).toBe(true);

@@ -31,8 +31,8 @@ function segmentsAfter(steps: readonly (readonly [number, Skew])[]): { segments:
   return { segments, end: at };
 }
 
-test('after any changes, a clock shows the same time as the simulation’s clock', () => {
-  fc.assert(
+test('after any changes, a clock shows the same time as the simulation’s clock', async () => {
+  await fc.assert(
     fc.property(changes, fc.integer({ min: 0, max: 10_000 }), (steps, later) => {
       const clock = new SkewedClock();
       let at = beginMs;
@@ -44,8 +44,8 @@ test('after any changes, a clock shows the same time as the simulation’s clock
   );
 });
 
-test('a clock without a jump continues from its current time', () => {
-  fc.assert(
+test('a clock without a jump continues from its current time', async () => {
+  await fc.assert(
     fc.property(changes, fc.double({ min: 0.1, max: 10, noNaN: true }), (steps, rate) => {
       const { segments, end } = segmentsAfter(steps);
       const before = { ...(segments.at(-1) as Segment), strobeOffset: 0n };
@@ -55,8 +55,8 @@ test('a clock without a jump continues from its current time', () => {
   );
 });
 
-test('after any changes, a corrected clock is exactly correct', () => {
-  fc.assert(
+test('after any changes, a corrected clock is exactly correct', async () => {
+  await fc.assert(
     fc.property(changes, (steps) => {
       const { segments } = segmentsAfter([...steps, [1, correctClock]]);
       expect(isCorrect(segments.at(-1) as Segment)).toBe(true);
@@ -64,9 +64,9 @@ test('after any changes, a corrected clock is exactly correct', () => {
   );
 });
 
-test('a process that keeps the old segment too long sees a step back exactly if stepsBack says so', () => {
+test('a process that keeps the old segment too long sees a step back exactly if stepsBack says so', async () => {
   const rate = fc.double({ min: 0.1, max: 10, noNaN: true });
-  fc.assert(
+  await fc.assert(
     fc.property(rate, rate, fc.integer({ min: 0, max: 1000 }), (old, next, jumpMs) => {
       const before = nextSegment(correctSegment, { rate: old }, ns(beginMs));
       const at = ns(beginMs + 100);

@@ -83,7 +83,7 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
   test('behaves like any file system, and after a crash has exactly the synced data and names', async () => {
     mkdirSync(join(mountpoint, 'd'));
     await fc.assert(
-      fc.asyncProperty(fc.array(anyStep, { minLength: 1, maxLength: 40 }), async (steps) => {
+      fc.property(fc.array(anyStep, { minLength: 1, maxLength: 40 }), async (steps) => {
         for (const path of paths(mountpoint))
           if (path !== 'd') rmSync(join(mountpoint, path), { recursive: true, force: true });
         for (const folder of ['.', 'd'] as const) apply(mountpoint, { does: 'sync', name: folder });
@@ -278,7 +278,7 @@ describe.skipIf(unless !== '')(`a disk that can fail${unless}`, () => {
       }
     };
     await fc.assert(
-      fc.asyncProperty(fc.array(step, { minLength: 1, maxLength: 6 }), page, async (steps, cut) => {
+      fc.property(fc.array(step, { minLength: 1, maxLength: 6 }), page, async (steps, cut) => {
         rmSync(path, { force: true });
         writeFileSync(path, '');
         let blocks: number[] = [];

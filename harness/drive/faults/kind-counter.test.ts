@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { KindCounter } from './kind-counter.ts';
 
-test('the events of each kind have the same weight together, one for each second in all', () => {
-  fc.assert(
+test('the events of each kind have the same weight together, one for each second in all', async () => {
+  await fc.assert(
     fc.property(
       fc.uniqueArray(fc.integer({ min: 1, max: 200 }), { minLength: 1, maxLength: 6 }),
       (periods) => {

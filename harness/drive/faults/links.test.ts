@@ -32,7 +32,7 @@ const step = fc.oneof(
 );
 
 test('the network’s cuts are the union of all active cuts', async () => {
-  const property = fc.asyncProperty(
+  const property = fc.property(
     fc.array(step, { maxLength: 30 }),
     fc.array(fc.nat(5), { minLength: 1, maxLength: 5 }),
     async (steps, delays) => {

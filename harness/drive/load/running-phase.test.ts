@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { seeded } from '../../random.ts';
 import { msOf, never, play, type Script } from '../testing/scripted-load.ts';
@@ -21,7 +21,7 @@ async function invocations(perSecond: number, seconds: number, more: Partial<Scr
 test('batches keep the rate, even if they have more operations than there are clients', async () => {
   const cases = fc.tuple(fc.integer({ min: 20, max: 300 }), fc.integer({ min: 1, max: 8 }), fc.nat());
   await fc.assert(
-    fc.asyncProperty(cases, async ([perSecond, clients, seed]) => {
+    fc.property(cases, async ([perSecond, clients, seed]) => {
       const seconds = 900 / perSecond;
       const { times, shed } = await invocations(perSecond, seconds, { clients, random: seeded(seed) });
       // The standard deviation is 30.

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readHistory } from '../../judge/read-history.ts';
 import { annotationsNamed } from '../../record/annotations.ts';
@@ -138,7 +138,7 @@ test('a fault excuses an exit, however long it takes to read the core dump', asy
 
 test('every exit is a crash exactly once, whatever Labrys does before and after it, unless Labrys caused it', () =>
   fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.constantFrom('exit', 'segv', 'kill', 'stop', 'start', 'detect')),
       async (steps) => {
         const { node, exits, process, end, outcome } = watched();

@@ -9,7 +9,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { array, assert, asyncProperty, nat, string, uint8Array } from 'fast-check';
+import { array, assert, property, nat, string, uint8Array } from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { openJournal } from '../journal.ts';
 import { openJournalFile, readValidRecords, lineOf } from './journal-file.ts';
@@ -22,7 +22,7 @@ const noSnapshot = (): string => expect.unreachable('this journal is too short t
 
 test('a damaged end is cut off, and the records before it are kept', async () => {
   await assert(
-    asyncProperty(
+    property(
       array(string({ unit: 'binary' })),
       nat(),
       uint8Array({ maxLength: 12 }),

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { array, assert, asyncProperty, boolean, nat } from 'fast-check';
+import { array, assert, property, boolean, nat } from 'fast-check';
 import { expect, onTestFinished, test } from 'vitest';
 import type {
   ClusterSpec,
@@ -351,7 +351,7 @@ test('setCuts replaces all earlier cuts', async () => {
     [0, 1, 2].filter((b) => b !== a).map((b) => ({ from: `n${a + 1}`, to: `n${b + 1}` })),
   );
   await assert(
-    asyncProperty(
+    property(
       array(array(boolean(), { minLength: 6, maxLength: 6 }), { maxLength: 5 }),
       nat(),
       (rounds, seed) =>

@@ -1,7 +1,7 @@
 import { existsSync, mkdirSync, mkdtempDisposableSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { addToTrend, type TrendLine } from '../../report/trend/trend.ts';
 import { madeNights } from '../testing/nights.ts';
@@ -94,13 +94,13 @@ test('runs in progress, those of another nightly run, links and unrelated direct
   expect(existsSync(outside.path(2, 'result.json'))).toBe(true);
 });
 
-test('however often all else is removed, the first and the last run of each signature stay', () => {
+test('however often all else is removed, the first and the last run of each signature stay', async () => {
   const drawn = fc.record({
     signatures: fc.subarray(['a', 'b', 'c']),
     isSeeded: fc.boolean(),
     test: fc.constantFrom('one', 'two'),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(drawn, { maxLength: 30 }), (all) => {
       const lines = all.map(({ isSeeded, ...fields }, i): TrendLine => ({
         ...base,

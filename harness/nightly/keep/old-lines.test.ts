@@ -1,7 +1,7 @@
 import { mkdtempDisposableSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { madeNights } from '../testing/nights.ts';
 import { campaignOf, ranLast } from '../campaign/campaign.ts';
@@ -37,8 +37,8 @@ const tests = fc.array(fc.record({ stretches, kind: fc.constantFrom('plain', 'se
   maxLength: 3,
 });
 
-test('a nightly run has the same reports as if no earlier one had moved old lines', () => {
-  fc.assert(
+test('a nightly run has the same reports as if no earlier one had moved old lines', async () => {
+  await fc.assert(
     fc.property(tests, (drawn) => {
       const nightOf = (ago: number): string => `2026-01-01T00-00-${999 - ago}`;
       const lines = drawn

@@ -1,7 +1,7 @@
 import { mkdtempDisposable, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, expect, test, vi } from 'vitest';
 import type { NightPlan } from '../campaign/night-plan.ts';
 import { nightInMarkdown } from '../reports/markdown.ts';
@@ -230,9 +230,9 @@ test('text from nodes becomes no markup, mention or shell word', async () => {
   expect(outsideCode(await read('stdin'))).not.toMatch(/<img|<!|https:\/\/evil/);
 });
 
-test('no text ends its code block', () => {
+test('no text ends its code block', async () => {
   const text = fc.string({ unit: fc.constantFrom('`', '```', '\n', ' ', 'x') });
-  fc.assert(
+  await fc.assert(
     fc.property(text, (one) => {
       expect(outsideCode(codeBlock(one))).toBe('');
     }),

@@ -1,12 +1,12 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { assignShards, parseShard } from './shards.ts';
 
-test('every test is in one part, and no part is longer than the shortest by more than one test', () => {
-  fc.assert(
+test('every test is in one part, and no part is longer than the shortest by more than one test', async () => {
+  await fc.assert(
     fc.property(
       fc.uniqueArray(fc.string()),
-      fc.infiniteStream(fc.integer({ min: 1, max: 100 })),
+      fc.iterator(fc.integer({ min: 1, max: 100 }), { minLength: Infinity }),
       fc.integer({ min: 1, max: 9 }),
       (tests, stream, of) => {
         const seconds = new Map(tests.map((name) => [name, stream.next().value as number]));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { ComposeService } from '../../provision/docker/compose/model.ts';
 import { parseDatabaseUrl, printDatabaseUrl } from '../../support/database-url.ts';
@@ -68,8 +68,8 @@ test('the URL of a replica set stands for its first member', () => {
   });
 });
 
-test('any account survives being written as a URL', () => {
-  fc.assert(
+test('any account survives being written as a URL', async () => {
+  await fc.assert(
     fc.property(fc.string(), fc.string(), (user, password) => {
       const url = {
         product: 'mysql',

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { seeded } from '../../random.ts';
 import { Dealer } from './dealer.ts';
@@ -21,8 +21,8 @@ const anyLists = fc.array(fc.array(fc.nat(4), { minLength: 1, maxLength: 6 }), {
   maxLength: 8,
 });
 
-test('every entry of a list is used once before any is used again', () => {
-  fc.assert(
+test('every entry of a list is used once before any is used again', async () => {
+  await fc.assert(
     fc.property(anyLists, fc.nat(), (lists, seed) => {
       const tests = deal(lists, 18, seed);
       for (const [i, choices] of lists.entries())
@@ -34,8 +34,8 @@ test('every entry of a list is used once before any is used again', () => {
   );
 });
 
-test('the settings of the first test are plain random choices', () => {
-  fc.assert(
+test('the settings of the first test are plain random choices', async () => {
+  await fc.assert(
     fc.property(anyLists, fc.nat(), (lists, seed) => {
       const random = seeded(seed);
       expect(deal(lists, 1, seed)).toEqual([lists.map((choices) => random.pick(choices))]);
@@ -53,12 +53,12 @@ function missingPairs(lists: Lists, tests: readonly number[][]): number {
   return missing;
 }
 
-test('two settings with two values each are combined in every way within four tests', () => {
+test('two settings with two values each are combined in every way within four tests', async () => {
   const lists = [
     [0, 1],
     [0, 1],
   ];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(), (seed) => {
       expect(missingPairs(lists, deal(lists, 4, seed))).toBe(0);
     }),
@@ -74,8 +74,8 @@ test('ten tests miss less than half as many pairs of values as ten independent t
   expect(missing(false)).toBeLessThan(missing(true) / 2);
 });
 
-test('every value occurs in every group, as soon as the group has as many tests as there are values', () => {
-  fc.assert(
+test('every value occurs in every group, as soon as the group has as many tests as there are values', async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.array(fc.boolean(), { minLength: 6, maxLength: 12 }), (seed, groups) => {
       const [dealer, random] = [new Dealer(), seeded(seed)];
       const dealt = groups.map((group) => {

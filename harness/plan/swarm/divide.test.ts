@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { RunVerdict } from '../../record/result.ts';
 import { argumentsOf } from '../../support/shell-words.ts';
@@ -12,8 +12,8 @@ import { roleOf, stepsOf } from './role.ts';
 import type { TestOptions } from '../test-options.ts';
 import { prepare } from '../prepare.ts';
 
-test('a simulated swarm divides its time among tests of about 15 s, each with a seed of its own', () => {
-  fc.assert(
+test('a simulated swarm divides its time among tests of about 15 s, each with a seed of its own', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1000, max: 4_000_000 }), fc.nat(1000), (time, seed) => {
       const options = { runtime: 'sim', nemesis: 'swarm', time, nodes: 5, seed } as const;
       const tests = divideSwarm(options);
@@ -141,8 +141,8 @@ const withRole = ({ position, ...options }: TestOptions) => ({
   role: roleOf(realCluster, options.seed ?? 0, position),
 });
 
-test('a swarm on real nodes spends its time on different tests, and a shorter one is its beginning', () => {
-  fc.assert(
+test('a swarm on real nodes spends its time on different tests, and a shorter one is its beginning', async () => {
+  await fc.assert(
     fc.property(fc.nat(2 ** 32 - 2), fc.integer({ min: 2, max: 40 }), (seed, count) => {
       const options = { nemesis: 'swarm', seed, time: count * 30_000 };
       const tests = divideRealSwarm(options);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Fault } from '../../fault.ts';
 import { allFaults } from '../fault-support.ts';
@@ -21,8 +21,8 @@ function shares(supported: readonly Fault[], kind: SwarmKind, nodes = 3): (name:
   return (wanted) => drawn.filter(({ name }) => name === wanted).length / SEEDS;
 }
 
-test('the seed determines a test, which has one supported scenario or some supported plain faults', () => {
-  fc.assert(
+test('the seed determines a test, which has one supported scenario or some supported plain faults', async () => {
+  await fc.assert(
     fc.property(
       fc.subarray([...faults], { minLength: 1 }),
       fc.nat(),
@@ -42,8 +42,8 @@ test('the seed determines a test, which has one supported scenario or some suppo
   expect(drawFaults([], 1, realCluster, 3)).toEqual([]);
 });
 
-test('items that take turns get exactly their share of every full cycle, and the heaviest goes first', () => {
-  fc.assert(
+test('items that take turns get exactly their share of every full cycle, and the heaviest goes first', async () => {
+  await fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 8 }), (weights) => {
       const items = weights.map((weight) => ({ weight }));
       const length = 2 * weights.reduce((sum, weight) => sum + weight);

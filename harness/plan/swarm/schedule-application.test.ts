@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { seeded } from '../../random.ts';
 import type { PossibleFault } from '../fault-schedule.ts';
@@ -16,8 +16,8 @@ const FAULTS: readonly PossibleFault[] = [
 
 const nodes = fc.integer({ min: 2, max: 30 });
 
-test('in the default time, enough kills and lost replies for all nodes and links come first, and each other fault follows', () => {
-  fc.assert(
+test('in the default time, enough kills and lost replies for all nodes and links come first, and each other fault follows', async () => {
+  await fc.assert(
     fc.property(nodes, fc.nat(), (count, seed) => {
       const schedule = scheduleForApplication(FAULTS, applicationTimeMs(count), count, seeded(seed));
       const names = schedule.map(({ fault }) => fault);
@@ -29,8 +29,8 @@ test('in the default time, enough kills and lost replies for all nodes and links
   );
 });
 
-test('a run of any length has a fault, and its faults follow one another within its time', () => {
-  fc.assert(
+test('a run of any length has a fault, and its faults follow one another within its time', async () => {
+  await fc.assert(
     fc.property(nodes, fc.nat(), fc.integer({ min: 100, max: 200_000 }), (count, seed, ms) => {
       const schedule = scheduleForApplication(FAULTS, ms, count, seeded(seed));
       expect(schedule).not.toEqual([]);
@@ -42,8 +42,8 @@ test('a run of any length has a fault, and its faults follow one another within 
   );
 });
 
-test('a long fault that does not fit is left out rather than cut short, unless the run would have no fault', () => {
-  fc.assert(
+test('a long fault that does not fit is left out rather than cut short, unless the run would have no fault', async () => {
+  await fc.assert(
     fc.property(nodes, fc.nat(), fc.integer({ min: 100, max: 200_000 }), (count, seed, ms) => {
       const stalls = (faults: readonly PossibleFault[]) =>
         scheduleForApplication(faults, ms, count, seeded(seed)).filter(({ fault }) => fault === 'stall');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { lstatSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -70,7 +70,7 @@ test('no archive can write outside of the directory, or create a link or device 
     content: fc.constant('taken'),
   });
   await fc.assert(
-    fc.asyncProperty(fc.array(entry, { maxLength: 12 }), fc.nat({ max: 1 }), async (entries, strip) => {
+    fc.property(fc.array(entry, { maxLength: 12 }), fc.nat({ max: 1 }), async (entries, strip) => {
       rmSync(folder, { recursive: true });
       mkdirSync(folder);
       await extract(chunks(await archiveOf(entries)), folder, { limits, strip });

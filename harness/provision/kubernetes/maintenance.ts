@@ -31,7 +31,7 @@ const LOST_TIMEOUT_MS = 15_000;
 const POLL_MS = 100;
 
 /** The entry that a run adds to the run registry before it creates anything in a cluster. */
-export interface KubernetesRegistration extends RegisteredRun {
+interface KubernetesRegistration extends RegisteredRun {
   readonly namespace: string;
   readonly context: string;
 }

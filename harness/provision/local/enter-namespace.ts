@@ -33,9 +33,8 @@ export function enterNamespace(argv?: readonly string[]): void {
   const reason = process.env['LABRYS_NAMESPACE_ERROR'];
   if (reason !== undefined) throw namespacesForbidden(reason);
   const perl = requirePerl();
-  if (process.execve === undefined) throw new EnvironmentError('the local runtime needs Node 24 or newer');
   const own = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
-  process.execve(perl, ['perl', ...scriptWords(own, argv ?? own)], process.env);
+  process.execve?.(perl, ['perl', ...scriptWords(own, argv ?? own)], process.env);
 }
 
 /**

@@ -9,7 +9,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { GuestFiles, LINK, relocate } from './guest-files.ts';
 import { Modules } from './modules.ts';
@@ -60,8 +60,8 @@ const trees = fc.dictionary(fc.stringMatching(/^([a-c][ .-]?\/){0,2}[x-zé]{1,4}
 });
 
 describe.skipIf(process.platform !== 'linux')('the files of a guest', () => {
-  test('give the same archive in any directory, order and time, and it has their contents', () => {
-    fc.assert(
+  test('give the same archive in any directory, order and time, and it has their contents', async () => {
+    await fc.assert(
       fc.property(trees, (contents) => {
         using first = project(contents);
         using second = project(contents);

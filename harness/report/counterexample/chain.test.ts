@@ -113,8 +113,8 @@ const violations = fc
   // reader's own node had already overwritten the value that was read.
   .filter(({ proof }) => proof !== undefined && proof.chain.length > 0);
 
-test('the figure has an arrow from each write to its reader and to the read that missed it, and no bars overlap', () => {
-  fc.assert(
+test('the figure has an arrow from each write to its reader and to the read that missed it, and no bars overlap', async () => {
+  await fc.assert(
     fc.property(violations, fc.constantFrom('wide', 'narrow' as const), ({ proof }, screen) => {
       const svg = render(figure(proof, screen));
       expect(svg).not.toMatch(/NaN|Infinity|undefined/);

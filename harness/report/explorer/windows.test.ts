@@ -7,8 +7,8 @@ const cases = fc.integer({ min: 1, max: 2000 }).chain((length) => {
   return fc.tuple(fc.constant(length), rows, rows, fc.integer({ min: 32, max: 600 }));
 });
 
-test('the windows have at most as many rows as allowed, and each violation has its share of the first half', () => {
-  fc.assert(
+test('the windows have at most as many rows as allowed, and each violation has its share of the first half', async () => {
+  await fc.assert(
     fc.property(cases, ([length, violations, others, most]) => {
       const rows = [...rowsOf(windowsOf(length, violations, others, most))];
       expect(rows).toEqual([...new Set(rows)].toSorted((a, b) => a - b));

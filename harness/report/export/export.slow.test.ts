@@ -32,8 +32,8 @@ const request = fc.record({
   type: fc.constantFrom('ok', 'fail', 'info'),
 });
 
-test('a history survives the round trip through EDN', () => {
-  fc.assert(
+test('a history survives the round trip through EDN', async () => {
+  await fc.assert(
     fc.property(fc.array(request, { maxLength: 20 }), (requests) => {
       const events = requests.flatMap(({ process, f, key, value: input, type }, i): HistoryEvent[] => {
         const common = { process: process + 4 * i, f, key };
@@ -79,7 +79,7 @@ test('an exported history of registers has the same verdict, also if data was lo
   const judge = (history: History): unknown =>
     (linearizable(casRegister).check(history as never, limits) as Verdict).valid;
   await fc.assert(
-    fc.asyncProperty(lossyRegister, fc.boolean(), async (events, oneKey) => {
+    fc.property(lossyRegister, fc.boolean(), async (events, oneKey) => {
       const source = events.map((event) => `${JSON.stringify(event)}\n`).join('');
       await writeFile(join(folder, 'history.jsonl'), source);
       const text = await readFile(await exportEdn(folder, oneKey ? { key: 'x' } : {}), 'utf8');

@@ -10,8 +10,8 @@ const IMPOSSIBLE = 1e18;
 const trip = fc.record({ wait: fc.nat(1000), there: fc.nat(50), back: fc.nat(50) });
 const trips = fc.array(trip, { minLength: 1, maxLength: 20 });
 
-test('the error is at most half of the quickest round trip so far', () => {
-  fc.assert(
+test('the error is at most half of the quickest round trip so far', async () => {
+  await fc.assert(
     fc.property(trips, fc.integer({ min: -1e6, max: 1e6 }), (all, ahead) => {
       const offset = new ClockOffsetEstimator(IMPOSSIBLE);
       let [now, quickest] = [0, Infinity];
@@ -28,8 +28,8 @@ test('the error is at most half of the quickest round trip so far', () => {
   );
 });
 
-test('the offset of a shared clock is exact, however slow the round trips', () => {
-  fc.assert(
+test('the offset of a shared clock is exact, however slow the round trips', async () => {
+  await fc.assert(
     fc.property(trips, fc.integer({ min: -1e6, max: 1e6 }), (all, shared) => {
       const offset = new ClockOffsetEstimator(shared);
       let now = 0;
@@ -43,8 +43,8 @@ test('the offset of a shared clock is exact, however slow the round trips', () =
   );
 });
 
-test('if a clock is set or drifts, times keep their order and stay within their round trips', () => {
-  fc.assert(
+test('if a clock is set or drifts, times keep their order and stay within their round trips', async () => {
+  await fc.assert(
     fc.property(
       trips,
       fc.array(fc.integer({ min: -500, max: 5000 }), { minLength: 20, maxLength: 20 }),

@@ -37,13 +37,13 @@ const stamp = (ms: number): string => new Date(BEGIN_MS + ms).toISOString().slic
 const line = (node: string, at: number, text: string): SeenLine => ({ node, stream: 'stdout', at, text });
 const SHARED = { areShared: true, skews: [] };
 
-test('lines are in their true order, whatever the time zones and the delays, and none is later than its sighting', () => {
+test('lines are in their true order, whatever the time zones and the delays, and none is later than its sighting', async () => {
   const written = fc.record({ ms: fc.nat(30_000), node: fc.nat(2) });
   const node = fc.record({
     zone: fc.integer({ min: -48, max: 56 }),
     pollMs: fc.integer({ min: 1, max: 90 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.uniqueArray(written, { selector: ({ ms }) => ms }),
       fc.tuple(node, node, node),
@@ -66,9 +66,9 @@ test('lines are in their true order, whatever the time zones and the delays, and
   );
 });
 
-test('a skewed clock moves neither its own lines by more than a poll nor those of other nodes', () => {
+test('a skewed clock moves neither its own lines by more than a poll nor those of other nodes', async () => {
   const skews = [{ nodes: ['n2'], from: 0, to: 10 }];
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.uniqueArray(fc.nat(9000), { minLength: 1 }),
       fc.integer({ min: -300_000, max: 300_000 }),

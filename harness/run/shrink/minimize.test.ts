@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { minimize } from './minimize.ts';
 
@@ -6,7 +6,7 @@ const items = Array.from({ length: 40 }, (_, i) => i);
 
 test('exactly the items that are needed remain, after few calls', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.subarray(items), async (needed) => {
+    fc.property(fc.subarray(items), async (needed) => {
       let calls = 0;
       const found = await minimize(items, async (part) => {
         calls++;
@@ -20,7 +20,7 @@ test('exactly the items that are needed remain, after few calls', async () => {
 
 test('with any property, the result has it, no item can be removed, and it is always the same', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.func(fc.boolean()), async (random) => {
+    fc.property(fc.func(fc.boolean()), async (random) => {
       const some = items.slice(0, 12);
       const holds = async (part: readonly number[]): Promise<boolean> =>
         part.length === some.length || random(part.join());

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { memoized, reduce, type Reduced } from './reduce.ts';
 
@@ -15,7 +15,7 @@ test('a reduced run still shows the violation, no fault or operation can be omit
     isShown: fc.func(fc.boolean()),
   });
   await fc.assert(
-    fc.asyncProperty(arbitrary, async ({ isShown, ...needed }) => {
+    fc.property(arbitrary, async ({ isShown, ...needed }) => {
       // Simulates a run with a reduced set of faults, operations and clients. The run always shows the violation if it
       // includes everything in `needed`, and otherwise shows it only by chance.
       const shows = async ({ faults, operations, clients }: Reduced): Promise<boolean> =>

@@ -26,7 +26,7 @@ const guessesOf = (length: number): Guess<string>[] =>
 
 test('the first right guess is found, at the cost of one run for each wrong guess', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.array(fc.boolean(), { maxLength: 10 }), async (areRight) => {
+    fc.property(fc.array(fc.boolean(), { maxLength: 10 }), async (areRight) => {
       const trials = trialsOf((name) => areRight[Number(name)] === true);
       const first = areRight.indexOf(true);
       expect(await simplestOf(guessesOf(areRight.length), trials)).toBe(first < 0 ? undefined : `${first}`);
@@ -37,7 +37,7 @@ test('the first right guess is found, at the cost of one run for each wrong gues
 
 test('the result has really failed, and is reliable if any test has proved to be, whatever the budget', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.func(fc.boolean()), fc.nat(60), async (fails, budget) => {
+    fc.property(fc.func(fc.boolean()), fc.nat(60), async (fails, budget) => {
       const [guesses, trials] = [guessesOf(5), trialsOf(fails, budget)];
       const found = await simplestOf(guesses, trials);
       const rates = guesses.flatMap((one) => [one.test, ...one.smaller, ...one.stronger]).map(trials.rateOf);
@@ -58,7 +58,7 @@ test('a smaller form is preferred if it is reliable, and a stronger form if the 
 test('exactly the forms that a violation needs remain, whatever the report suspected', async () => {
   const all = Array.from('abcdefgh');
   await fc.assert(
-    fc.asyncProperty(fc.subarray(all), fc.subarray(all), async (needed, suspected) => {
+    fc.property(fc.subarray(all), fc.subarray(all), async (needed, suspected) => {
       const trials = trialsOf((name) => needed.every((form) => name.includes(form)));
       expect(await withFewestForms(all, [suspected], (some) => some.join(''), trials)).toBe(needed.join(''));
     }),

@@ -8,7 +8,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Mirror, writePart } from './mirror.ts';
 
@@ -20,9 +20,9 @@ const FILES = ['history.jsonl', 'nodes/n1/stdout.log'];
  */
 const bytes = fc.tuple(fc.constantFrom(0, 1, 70, 300_000, 600_000), fc.constantFrom(0, 7, 200));
 
-test('after each update, the host has the same files as the guest', () => {
+test('after each update, the host has the same files as the guest', async () => {
   const steps = fc.array(fc.tuple(fc.constantFrom(...FILES), bytes, fc.boolean()), { maxLength: 6 });
-  fc.assert(
+  await fc.assert(
     fc.property(steps, (all) => {
       using guest = scratch();
       using host = scratch();

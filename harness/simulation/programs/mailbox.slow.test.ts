@@ -8,7 +8,7 @@ const bytes = fc
   .map(([length, byte]) => Buffer.alloc(length, byte));
 const part = fc.oneof(json, bytes, fc.constantFrom('data', 'null', '', null), fc.string({ unit: 'binary' }));
 
-test('messages arrive unchanged in both directions, also when the memory grows and no more words are remembered', () => {
+test('messages arrive unchanged in both directions, also when the memory grows and no more words are remembered', async () => {
   const simulation = new Mailbox('simulation');
   const program = new Mailbox('program', simulation.memory);
   const pass = (messages: unknown[][]): void => {
@@ -17,7 +17,7 @@ test('messages arrive unchanged in both directions, also when the memory grows a
     expect(JSON.stringify(simulation.receive(0))).toBe(JSON.stringify(messages));
   };
   const anyMessages = fc.property(fc.array(fc.array(part, { maxLength: 4 }), { maxLength: 3 }), pass);
-  fc.assert(anyMessages, { numRuns: 50 });
+  await fc.assert(anyMessages, { numRuns: 50 });
   pass([Array.from({ length: 2400 }, (_, i) => `word ${i % 1200}`)]);
-  fc.assert(anyMessages, { numRuns: 50 });
+  await fc.assert(anyMessages, { numRuns: 50 });
 });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
-import { labrysInProcess, scratch, start, unless } from '../../../test/integration/labrys.ts';
+import { labrysInProcess, scratch, start } from '../../../test/integration/labrys.ts';
 import { prepare } from '../../plan/prepare.ts';
 import type { Run } from '../../run/run-test.ts';
 import { ThreadPolicy } from '../../run/thread-policy.ts';
@@ -271,9 +271,9 @@ test(
       operations: 20,
       results,
     });
-    const [some = []] = fc
-      .sample(operations, { numRuns: 10, seed: 1 })
-      .toSorted((a, b) => b.length - a.length);
+    const [some = []] = (await fc.sample(operations, { numRuns: 10, seed: 1 })).toSorted(
+      (a, b) => b.length - a.length,
+    );
     const failure = { fault: 'power-failure', variant: 'one', atMs: 500, durationMs: 50 };
     const late = { client: 0, atMs: 1000, f: 'add', key: 's0', value: 1000 };
     expect((await run({ seed: 1, operations: some, faults: [] })).verdict).toBe('pass');
@@ -304,19 +304,3 @@ test('programs do not see the time zone and the locale of the machine', async ()
   );
   expect(stdout).toMatch(/1 passed/);
 });
-
-const otherNodes = process.env['LABRYS_TEST_NODES']?.split(':') ?? [];
-const noOtherNodes = otherNodes.length === 0 ? 'LABRYS_TEST_NODES names none' : undefined;
-
-for (const [file, ...tags] of [
-  ['conformance.slow.test.ts'],
-  ['programs.slow.test.ts', 'exhaustive'],
-] as const)
-  test.skipIf(noOtherNodes)(
-    unless(noOtherNodes, `${file} passes with other versions of Node`),
-    { timeout: 900_000, tags },
-    async () => {
-      for (const node of otherNodes)
-        expect((await promisify(execFile)(node, vitestOn(file), { cwd: root })).stdout).toMatch(/passed/);
-    },
-  );

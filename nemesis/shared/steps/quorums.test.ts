@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Node } from '../../../harness/runtime.ts';
 import { allLinks } from '../shapes.ts';
@@ -13,8 +13,8 @@ const clusters = fc.record({
   slow: fc.subarray([...links], { maxLength: 2 }),
 });
 
-test('a quorum has no fault inside it, cannot be extended, and has clean failures only if nothing reaches it', () => {
-  fc.assert(
+test('a quorum has no fault inside it, cannot be extended, and has clean failures only if nothing reaches it', async () => {
+  await fc.assert(
     fc.property(clusters, ({ dead, hung, blocked, slow }) => {
       const applyTo = async (): Promise<void> => {};
       const condition: Condition = {

@@ -153,7 +153,7 @@ function explicable(text: string): boolean {
   });
 }
 
-test('the verdict is false if and only if neither decision explains the history', () => {
+test('the verdict is false if and only if neither decision explains the history', async () => {
   const node = fc
     .tuple(
       fc.constantFrom('n1', 'n2', 'n3'),
@@ -185,7 +185,7 @@ test('the verdict is false if and only if neither decision explains the history'
     '',
   );
   const answers = new Set<boolean>();
-  fc.assert(
+  await fc.assert(
     fc.property(operation, fc.array(node, { maxLength: 4 }), (first, then) => {
       const text = [first, ...then].join(' ');
       const { valid } = judge(transactions(text));
@@ -199,7 +199,7 @@ test('the verdict is false if and only if neither decision explains the history'
   });
 });
 
-test('the operations of an anomaly violate atomic commitment on their own', () => {
+test('the operations of an anomaly violate atomic commitment on their own', async () => {
   const word = fc.constantFrom(
     'T=commit',
     'T2=?',
@@ -210,7 +210,7 @@ test('the operations of an anomaly violate atomic commitment on their own', () =
     'n1:commit',
     'n3:unknown',
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(word, { maxLength: 6 }), (words) => {
       const first = words.findIndex((it) => it.startsWith('T'));
       const kept = words.filter((it, i) => !it.startsWith('T') || i === first);

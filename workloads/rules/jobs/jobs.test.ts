@@ -323,7 +323,7 @@ describe('compared with a search through all executions of a correct queue', () 
 
   test('a history that some execution explains is never reported as a violation', async () => {
     await fc.assert(
-      fc.asyncProperty(
+      fc.property(
         histories(false),
         promises([250, 650, Infinity], ['after-faults', 'any']),
         async (steps, promised) => {
@@ -337,7 +337,7 @@ describe('compared with a search through all executions of a correct queue', () 
 
   test('without faults, a history that needs the end of a lease as its explanation does not pass', async () => {
     await fc.assert(
-      fc.asyncProperty(histories(true), promises([50, 250], ['after-faults']), async (steps, promised) => {
+      fc.property(histories(true), promises([50, 250], ['after-faults']), async (steps, promised) => {
         const { valid } = await judge(steps, promised);
         expect(valid !== true || isExplained(historyOf(steps), { ...promised, lease: Infinity })).toBe(true);
       }),
@@ -348,7 +348,7 @@ describe('compared with a search through all executions of a correct queue', () 
   test('if all outcomes are known and no lease ends, exactly the other histories are violations', async () => {
     const seen = new Set<unknown>();
     await fc.assert(
-      fc.asyncProperty(histories(true), promises([Infinity], ['after-faults']), async (steps, promised) => {
+      fc.property(histories(true), promises([Infinity], ['after-faults']), async (steps, promised) => {
         const { valid } = await judge(steps, promised);
         seen.add(valid);
         expect(valid !== false).toBe(isExplained(historyOf(steps), promised));

@@ -267,10 +267,10 @@ function broken(history: History, recoveryMs: number): { [kind: string]: boolean
   };
 }
 
-test('each kind of anomaly is found if and only if its definition is met', () => {
+test('each kind of anomaly is found if and only if its definition is met', async () => {
   const word = fc.tuple(fc.nat(2), fc.constantFrom('a', 'u', 'u', 'u', 'u', 'r'), fc.nat(19), fc.nat(9));
   const outcomes = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(word, { minLength: 2, maxLength: 40, size: 'max' }), (words) => {
       const open = new Map<number, string>();
       const text: string[] = [];

@@ -99,7 +99,7 @@ test('what a random placement does once in a million changes is no violation, ho
   expect(kinds([{ resize: [5, 6, 25, 30] }])).toEqual(['moved too many keys']);
 });
 
-test('ownership anomalies are found if and only if brute force finds them', () => {
+test('ownership anomalies are found if and only if brute force finds them', async () => {
   const key = fc.constantFrom('a', 'b', 'c');
   const action = fc.oneof(
     fc.record({ write: key, type: fc.constantFrom('ok', 'ok', 'info', 'fail') }),
@@ -110,7 +110,7 @@ test('ownership anomalies are found if and only if brute force finds them', () =
     }),
   ) as fc.Arbitrary<Action>;
   const outcomes = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(action, { maxLength: 8 }), (actions) => {
       const claims = actions.flatMap((it, at) => ('owned' in it ? [{ ...it, at }] : []));
       const both = claims.some((a) =>

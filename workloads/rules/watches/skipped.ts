@@ -1,4 +1,4 @@
-import { anomaly, atTime, clientName, firstWhere, groupBy, subject, timeApart } from 'knossos-js/authoring';
+import { anomaly, atTime, clientName, firstWhere, subject, timeApart } from 'knossos-js/authoring';
 import type { Anomaly, Key, Operation } from 'knossos-js';
 import type { Updates } from './updates.ts';
 import { callsOf, nameOf, receipt, type Received, type Watcher } from './watchers.ts';
@@ -73,7 +73,7 @@ export function skippedUnacknowledged(
 export function skippedDelete(watcher: Watcher, updates: Updates, hasCaughtUp: boolean): Anomaly | undefined {
   const all = [...watcher.initial, ...watcher.events];
   const latest = latestCalls(all, updates);
-  for (const [key, indexes] of groupBy(all.keys(), (i) => all[i].key)) {
+  for (const [key, indexes] of Map.groupBy(all.keys(), (i) => all[i].key)) {
     const deletes = updates.deletesOf(key);
     /**
      * The watcher may have received several writes of this key since the key was last deleted. `oldest` is the write

@@ -1,4 +1,3 @@
-import { groupBy } from 'knossos-js/authoring';
 import type { History, Key, Operation } from 'knossos-js';
 
 /** The writes and deletes of a history, in the order of their calls. */
@@ -22,11 +21,11 @@ export class Updates {
   constructor(history: History) {
     this.all = [...history].filter(({ f }) => f === 'write' || f === 'delete');
     const writes = this.all.filter(({ f }) => f === 'write');
-    this.acknowledged = groupBy(
+    this.acknowledged = Map.groupBy(
       writes.filter(({ outcome }) => outcome === 'ok'),
       ({ key }) => key as Key,
     );
-    this.#deletes = groupBy(
+    this.#deletes = Map.groupBy(
       this.all.filter(({ f, outcome }) => f === 'delete' && outcome !== 'fail'),
       ({ key }) => key,
     );

@@ -1,4 +1,4 @@
-import { atTime, groupBy, print, subject } from 'knossos-js/authoring';
+import { atTime, print, subject } from 'knossos-js/authoring';
 import type { History, Key, Operation } from 'knossos-js';
 import type { Updates } from './updates.ts';
 
@@ -65,7 +65,7 @@ export function* watchersOf(history: History, updates: Updates, begins: Beginnin
   const answered = [...history].filter(
     ({ f, outcome }) => outcome === 'ok' && (f === 'watch' || f === 'read'),
   );
-  for (const operations of groupBy(answered, ({ session }) => session).values()) {
+  for (const operations of Map.groupBy(answered, ({ session }) => session).values()) {
     const watches = operations.filter(({ f }) => f === 'watch');
     if (watches.length > 0)
       yield {

@@ -107,7 +107,7 @@ describe.each(['all', 'coalesced'] as const)('with %s events', (events) => {
     'a history that some order explains is never reported as a violation: begins=%s',
     async (begins) => {
       await fc.assert(
-        fc.asyncProperty(histories(25, ['ok', 'ok', 'ok', 'info', 'fail'], begins), async (recorded) => {
+        fc.property(histories(25, ['ok', 'ok', 'ok', 'info', 'fail'], begins), async (recorded) => {
           const { history } = tabulate(recorded);
           const { valid } = await judge(history, { events, begins });
           expect(valid === false && isExplained(history, events, begins)).toBe(false);
@@ -119,7 +119,7 @@ describe.each(['all', 'coalesced'] as const)('with %s events', (events) => {
 
   test('if updates do not overlap, every history that no order explains is a violation', async () => {
     await fc.assert(
-      fc.asyncProperty(histories(0, ['ok', 'ok', 'ok', 'fail']), async (recorded) => {
+      fc.property(histories(0, ['ok', 'ok', 'ok', 'fail']), async (recorded) => {
         const { history } = tabulate(recorded);
         const { valid } = await judge(history, { events });
         expect(valid !== false).toBe(isExplained(history, events));
@@ -131,7 +131,7 @@ describe.each(['all', 'coalesced'] as const)('with %s events', (events) => {
 
 test('a history that breaks the guarantee of concurrent replicas also breaks that of coalesced events', async () => {
   await fc.assert(
-    fc.asyncProperty(histories(25, ['ok', 'info', 'fail']), async (recorded) => {
+    fc.property(histories(25, ['ok', 'info', 'fail']), async (recorded) => {
       const { history } = tabulate(recorded);
       const { valid } = await judge(history, { events: 'concurrent' });
       expect(valid === false && isExplained(history, 'coalesced')).toBe(false);

@@ -12,8 +12,8 @@ import { arbitrate, arbitrateByClocks } from './arbitration.ts';
 import { IncrementalOrder } from './incremental-order.ts';
 import { Budget } from '../../tools/budget.ts';
 
-test('incremental ordering and vector clocks agree, with and without times, for any order of sessions', () => {
-  fc.assert(
+test('incremental ordering and vector clocks agree, with and without times, for any order of sessions', async () => {
+  await fc.assert(
     fc.property(
       fc.integer({ min: 0, max: 2 ** 31 - 1 }),
       fc.constantFrom('serializable', 'snapshot', 'read committed', 'dirty' as const),

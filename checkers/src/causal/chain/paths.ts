@@ -1,5 +1,4 @@
 import { OK } from '../../history/outcome-codes.ts';
-import { groupBy } from '../../tools/groups.ts';
 import type { Edges } from '../../transactions/graph/graph.ts';
 import { successor, type CausalBase } from '../base.ts';
 import { readFrom, sessionOf } from './contradiction.ts';
@@ -28,7 +27,7 @@ export function causalPath(
   count: number = extra?.length ?? 0,
 ): readonly number[] {
   const edges = Array.from({ length: count }, (_, e) => [extra?.from[e], extra?.to[e] as number] as const);
-  const edgesFrom = groupBy(edges, ([start]) => start);
+  const edgesFrom = Map.groupBy(edges, ([start]) => start);
   const next = (t: number): readonly number[] => [
     ...base.readers.subarray(base.readersStart[t], base.readersStart[t + 1]),
     ...(edgesFrom.get(t) ?? []).map(([, end]) => end),

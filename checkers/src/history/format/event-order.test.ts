@@ -39,8 +39,8 @@ const operationsIn = (text: string): object[] => {
 
 test.each(Object.entries(formats))(
   '%s: any order of the lines is the same history if events are numbered',
-  (_, print) => {
-    fc.assert(
+  async (_, print) => {
+    await fc.assert(
       fc.property(
         events.chain((all) =>
           fc.tuple(fc.constant(all), fc.shuffledSubarray([...all], { minLength: all.length })),
@@ -56,8 +56,8 @@ test.each(Object.entries(formats))(
 
 test.each(Object.entries(formats))(
   '%s: times order the logs of several clients, and a log with the newest event first',
-  (_, print) => {
-    fc.assert(
+  async (_, print) => {
+    await fc.assert(
       fc.property(events, (all) => {
         const unnumbered = all.map((event) => without(event, 'index'));
         const expected = operationsIn(print(unnumbered));
@@ -87,8 +87,8 @@ const together = (all: readonly HistoryEvent[]): HistoryEvent[] =>
 
 test.each(Object.entries(formats))(
   '%s: times order a log in which each call was written with its return, also if its lines are numbered',
-  (_, print) => {
-    fc.assert(
+  async (_, print) => {
+    await fc.assert(
       fc.property(events, fc.boolean(), (all, isNumbered) => {
         const logged = together(all).map((event, index) => ({
           ...event,

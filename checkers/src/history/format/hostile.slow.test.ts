@@ -91,7 +91,7 @@ test.each([
   expect(() => readHistory(text, { format: 'jepsen-json', file: 'h' })).toThrow(message);
 });
 
-test('a file of random bytes or tokens is read, or rejected with a position', () => {
+test('a file of random bytes or tokens is read, or rejected with a position', async () => {
   const words = fc.constantFrom(
     ...'{ } [ ] ( ) #{ #_ #tag \\ " : , ; \n \0 nil true -0 1e999 99999999999999999999 __proto__ "__proto__" jepsen.util'.split(
       ' ',
@@ -102,7 +102,7 @@ test('a file of random bytes or tokens is read, or rejected with a position', ()
     'INFO  jepsen.util - 0\t:invoke\t:write\t3\n',
   );
   const text = fc.array(words, { maxLength: 30 }).map((all) => all.join(' '));
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.oneof(text, fc.uint8Array({ maxLength: 60 })),
       fc.option(fc.constantFrom(...FORMAT_NAMES)),
@@ -177,7 +177,7 @@ test('integers beyond the precision of a number remain different', () => {
   expect(versions).toBe(2);
 });
 
-test('a file of transactions of random bytes or tokens is read, or rejected with a position', () => {
+test('a file of transactions of random bytes or tokens is read, or rejected with a position', async () => {
   const words = fc.constantFrom(
     ...'r w ( ) , 0 1 7 99999999999999999999 -1 \0 ----- ===== r(0,1,0,0) w(0,1,0,0)'.split(' '),
     ' ',
@@ -196,7 +196,7 @@ test('a file of transactions of random bytes or tokens is read, or rejected with
     '{"p":1,"t":"info","i":3,"e":null,"ops":[["a","x",1]]}\n',
   );
   const text = fc.array(words, { maxLength: 30 }).map((all) => all.join(''));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.oneof(text, fc.uint8Array({ maxLength: 60 })), (source) => {
       expect(transactions(source)).toMatch(/ read|^h:\d+:\d+: expected /);
     }),

@@ -129,10 +129,10 @@ function contentsOf(read: () => ReadHistory): unknown {
 test.each([
   ['transactions', histories],
   ['registers', registerHistories],
-])('a file of %s is the same whether it is scanned or parsed, in pieces of any length', (_, texts) => {
+])('a file of %s is the same whether it is scanned or parsed, in pieces of any length', async (_, texts) => {
   let accepted = 0;
   const initials = mostly<unknown>(fc.constant(undefined), fc.constant(1));
-  fc.assert(
+  await fc.assert(
     fc.property(
       texts,
       fc.nat(400),
@@ -175,7 +175,7 @@ test('keys in values are detected from the whole file, however it begins', () =>
   expect(readHistory(reads + operation('read', 'nil', '1')).history.keys).toEqual([]);
 });
 
-test('the lines of history.txt and of logs are scanned as they are parsed', () => {
+test('the lines of history.txt and of logs are scanned as they are parsed', async () => {
   const call = fc.record({
     process: mostly(fc.constantFrom('0', '1'), fc.constantFrom('-1', '01', '1234567890', ':nemesis', '"1"')),
     f: mostly(fc.constantFrom(':read', ':write', ':cas', ':txn'), fc.constantFrom(':a/b', '"read"', '3')),
@@ -192,7 +192,7 @@ test('the lines of history.txt and of logs are scanned as they are parsed', () =
       'jepsen.util - 3 :ok :read jepsen.util - ',
     ),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(call, { maxLength: 5 }),
       fc.constantFrom('jepsen-text', 'jepsen-log'),

@@ -94,8 +94,8 @@ test.each([
   expect(() => readJsonl(input, 'h')).toThrow(message);
 });
 
-test('the fast and the slow reader return the same for any JSON, in pieces of any length', () => {
-  fc.assert(
+test('the fast and the slow reader return the same for any JSON, in pieces of any length', async () => {
+  await fc.assert(
     fc.property(eventLines(), fc.integer({ min: 1, max: 300 }), (lines, length) => {
       const events = lines.map((line) => parseJson(line) as HistoryEvent);
       const { history } = readJsonl(inPieces(lines.map((line) => `${line}\n`).join(''), length));
@@ -107,7 +107,7 @@ test('the fast and the slow reader return the same for any JSON, in pieces of an
   );
 });
 
-test('a scanned line has the event or the error of a parsed one, whatever its fields are', () => {
+test('a scanned line has the event or the error of a parsed one, whatever its fields are', async () => {
   const any = fc.constantFrom(
     ...'null true -1 2.5 12345678901234567890 "x" "nemesis" "mark" "info" "txn" [] [["r",1]]'.split(' '),
   );
@@ -136,7 +136,7 @@ test('a scanned line has the event or the error of a parsed one, whatever its fi
       return [error.line, error.column, error.expected];
     }
   };
-  fc.assert(
+  await fc.assert(
     fc.property(changes, (changed) => {
       const fields = Object.entries({ ...usual, ...changed }).flatMap(([name, value]) =>
         value ? `"${name}":${value}` : [],

@@ -92,9 +92,9 @@ const parsers = {
 
 test.each(['json', 'edn'] as const)(
   'a scanned line of %s has the values that the parser finds',
-  (notation) => {
+  async (notation) => {
     let [scanned, all] = [0, 0];
-    fc.assert(
+    await fc.assert(
       fc.property(lines(notation), fc.integer({ min: 1, max: 300 }), (texts, length) => {
         const encoder = new ValueEncoder();
         const source = inPieces(texts.map((text) => `${text}\n`).join(''), length);

@@ -45,10 +45,10 @@ function outcomeOf(text: string, options: Partial<FormatOptions>): unknown {
   }
 }
 
-test('the shortcut for ordinary events changes neither the history nor an error', () => {
+test('the shortcut for ordinary events changes neither the history nor an error', async () => {
   const change = fc.oneof({ arbitrary: fc.constant({}), weight: 4 }, changes);
   const operations = fc.array(fc.tuple(operation, change, change), { minLength: 1, maxLength: 4 });
-  fc.assert(
+  await fc.assert(
     fc.property(operations, (all) => {
       const events = all.flatMap(([fields, ofCall, ofReturn], i) => {
         const index = 2 * (FIRST_OPERATIONS + i);

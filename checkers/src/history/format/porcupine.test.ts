@@ -77,7 +77,7 @@ test('a file is read in pieces as it is read at once, and nanoseconds since 1970
   );
 });
 
-test('operations are the same in a line each, which is scanned, as in any other layout', () => {
+test('operations are the same in a line each, which is scanned, as in any other layout', async () => {
   const value = fc.constantFrom(null, 1, 'a', '', 'é', [1, 2], { a: 1 });
   const operation = fc
     .tuple(fc.nat(3), fc.constantFrom('get', 'Put', 2), value, value, fc.nat(30), fc.nat(30), fc.boolean())
@@ -89,7 +89,7 @@ test('operations are the same in a line each, which is scanned, as in any other 
       Return: Call + duration,
     }));
   const read = (text: string): unknown => [...readHistory(text, { format: 'porcupine-json' }).history];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(operation, { minLength: 1 }), (operations) => {
       const lines = operations.map((one) => JSON.stringify(one));
       const expected = read(JSON.stringify(operations, undefined, 2));
@@ -227,7 +227,7 @@ test('a correct etcd causes no false positive, and a lost write is found', async
     return linearizable(casRegister).check(history, unlimited());
   };
   await fc.assert(
-    fc.asyncProperty(fc.array(one, { minLength: 1, maxLength: 12 }), async (commands) => {
+    fc.property(fc.array(one, { minLength: 1, maxLength: 12 }), async (commands) => {
       const operations = etcdOperations(commands);
       expect((await check(operations)).valid).toBe(true);
       const end = 1000 * (operations.length + 10);

@@ -8,9 +8,9 @@ const steps = fc.array(fc.tuple(fc.constantFrom('r', 'w'), number, number, fc.na
   minLength: 1,
 });
 
-test('the steps of a Plume file are grouped into transactions, whether its lines are scanned or parsed', () => {
+test('the steps of a Plume file are grouped into transactions, whether its lines are scanned or parsed', async () => {
   const exact = (digits: string): unknown => (Number.isSafeInteger(Number(digits)) ? Number(digits) : digits);
-  fc.assert(
+  await fc.assert(
     // A space at the end of a line sends it to the general parser.
     fc.property(steps, fc.constantFrom('\n', '\r\n', ' \n'), (all, end) => {
       const text = all.map(([f, ...numbers]) => `${f}(${numbers.join()})${end}`).join('');

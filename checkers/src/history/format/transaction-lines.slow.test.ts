@@ -7,10 +7,10 @@ import { simulatedTransactions } from '../../testing/transaction-history.ts';
 import { checkListAppend } from '../../transactions/lists/list-append.ts';
 import { transactionsIn } from '../../testing/transactions-in.ts';
 
-test('positions may be nanoseconds since 1970, and their order is the same as that of small ones', () => {
+test('positions may be nanoseconds since 1970, and their order is the same as that of small ones', async () => {
   const gaps = fc.array(fc.tuple(fc.nat(2), fc.integer({ min: 1, max: 3 })), { minLength: 1, maxLength: 8 });
   const starts = fc.constantFrom(0n, 2n ** 31n - 5n, 1_700_000_000_000_000_001n);
-  fc.assert(
+  await fc.assert(
     fc.property(gaps, starts, (rows, start) => {
       let now = 0;
       const lines = (from: bigint): string => {
@@ -53,9 +53,9 @@ test('operations may have such positions, too, and share them', () => {
   expect(isOrdered(0)).toBe(true);
 });
 
-test('any order of the lines has the same verdict', () => {
-  fc.assert(
-    fc.property(fc.nat(1e6), fc.infiniteStream(fc.nat()), (seed, keys) => {
+test('any order of the lines has the same verdict', async () => {
+  await fc.assert(
+    fc.property(fc.nat(1e6), fc.iterator(fc.nat(), { minLength: Infinity }), (seed, keys) => {
       const rows = simulatedTransactions({ kind: 'register', transactions: 14, clients: 3, seed, keys: 2 });
       const places = new Map(rows.map((row) => [row, keys.next().value as number]));
       const shuffled = rows.toSorted((a, b) => (places.get(a) as number) - (places.get(b) as number));

@@ -43,7 +43,7 @@ const neighbours = fc
 
 test.each(['edn', 'jsonl'] as const)('whole numbers of any size are distinct in %s', async (format) => {
   await fc.assert(
-    fc.asyncProperty(neighbours, fc.constantFrom('', '[', '[0,'), async ([a, b], before) => {
+    fc.property(neighbours, fc.constantFrom('', '[', '[0,'), async ([a, b], before) => {
       const [written, read] = [a, b].map((value) => `${before}${value}${before && ']'}`) as [string, string];
       expect(await canRead(written, read, format)).toBe(a === b);
     }),
@@ -54,7 +54,7 @@ test.each(['edn', 'jsonl'] as const)('whole numbers of any size are distinct in 
 test.each(['edn', 'jsonl'] as const)('decimals of any length are distinct in %s', async (format) => {
   const digits = fc.stringMatching(/^[1-9]\d{17,24}$/);
   await fc.assert(
-    fc.asyncProperty(digits, fc.nat(16), fc.constantFrom('', '[', '[0,'), async (all, whole, before) => {
+    fc.property(digits, fc.nat(16), fc.constantFrom('', '[', '[0,'), async (all, whole, before) => {
       const [written, read, padded] = [
         all,
         `${all.slice(0, -1)}${(Number(all.at(-1)) + 1) % 10}`,
@@ -80,7 +80,7 @@ test('equal sets and maps are equal in any order, and different ones differ', as
     fc.tuple(fc.constant(some), fc.shuffledSubarray(some, { minLength: Math.max(0, some.length - 1) })),
   );
   await fc.assert(
-    fc.asyncProperty(shuffled, async ([a, b]) => {
+    fc.property(shuffled, async ([a, b]) => {
       const isSame = a.length === b.length;
       expect(await canRead(`#{${a.join(' ')}}`, `#{${b.join(' ')}}`, 'edn')).toBe(isSame);
       const map = (keys: readonly string[]): string => `{${keys.map((key) => `${key} 1`).join(', ')}}`;
@@ -97,7 +97,7 @@ test('bytes that are not UTF-8 are equal only to themselves', async () => {
     { maxLength: 4 },
   );
   await fc.assert(
-    fc.asyncProperty(bytes, bytes, fc.constantFrom('edn', 'jsonl'), async (a, b, format) => {
+    fc.property(bytes, bytes, fc.constantFrom('edn', 'jsonl'), async (a, b, format) => {
       expect(await canRead(quoted(...a), quoted(...b), format)).toBe(a.join() === b.join());
       expect(await canRead(quoted(...a), quoted(...a), format)).toBe(true);
     }),

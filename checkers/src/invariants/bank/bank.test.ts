@@ -170,8 +170,8 @@ test('a missing account that a read asked for is no violation if it may be empty
   });
 });
 
-test('removing an account with money from one read is a violation', () => {
-  fc.assert(
+test('removing an account with money from one read is a violation', async () => {
+  await fc.assert(
     fc.property(fc.nat(1e6), fc.nat(), fc.nat(3), (seed, which, account) => {
       const complete = simulated(seed, 0);
       const balance = ({ output }: Operation): number => (output as Record<number, number>)[account] ?? 0;
@@ -254,9 +254,9 @@ function simulated(seed: number, crashed: number, torn?: number): History {
   );
 }
 
-test('correct banks pass; partially visible transfers are found with and without a given total', () => {
+test('correct banks pass; partially visible transfers are found with and without a given total', async () => {
   let found = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.nat(1e6),
       fc.integer({ min: 1, max: 40 }),
@@ -317,9 +317,9 @@ function explainsReads(order: readonly Operation[]): boolean {
   return initial.size <= 1;
 }
 
-test('with `latest`, a bank is correct exactly if some order of the transfers explains all balances', () => {
+test('with `latest`, a bank is correct exactly if some order of the transfers explains all balances', async () => {
   const found = { true: 0, false: 0, counted: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(1e6), fc.constantFrom(0, 0.2), fc.nat(5), (seed, crashed, stale) => {
       let before: Record<number, number> | undefined;
       const accounts = [50, 50, 50, 50];

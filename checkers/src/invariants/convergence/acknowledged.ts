@@ -7,7 +7,6 @@ import { counterBounds } from '../counter-bounds/counter-bounds.ts';
 import { amountOf } from '../../linearizable/models/counter.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { withElementStates } from '../../linearizable/possible-states.ts';
-import { groupBy } from '../../tools/groups.ts';
 import { findOverwriting } from './overwritten.ts';
 import { overwritten, registerAnomalies } from './registers.ts';
 import { select } from '../../history/table.ts';
@@ -75,7 +74,7 @@ export function countElements(
  */
 function elementAnomalies(history: History, replicas: Replicas): Anomaly[] {
   const { updates, allReads, finalReads, lastUpdate } = replicas;
-  const updatesOf = groupBy(updates, (row) => canonical(updateValue(history, row)));
+  const updatesOf = Map.groupBy(updates, (row) => canonical(updateValue(history, row)));
   const found = readsByElement(history, finalReads.values());
   const vanished = readsByElement(history, allReads, (each) => !updatesOf.has(each) && !found.has(each));
   const anomalies = Array.from(vanished, ([element, [row]]): Anomaly => {
@@ -142,9 +141,9 @@ function elementAnomalies(history: History, replicas: Replicas): Anomaly[] {
 
 /** Reports the first element that appears in a final list more often than it was appended. */
 function duplicates(history: History, { updates, finalReads }: Replicas): Anomaly[] {
-  const appends = groupBy(updates, (row) => canonical(updateValue(history, row)));
+  const appends = Map.groupBy(updates, (row) => canonical(updateValue(history, row)));
   for (const row of finalReads.values())
-    for (const [element, copies] of groupBy(elementsOf(history, row), (each) => each)) {
+    for (const [element, copies] of Map.groupBy(elementsOf(history, row), (each) => each)) {
       const rows = appends.get(element);
       if (!rows || rows.length >= copies.length) continue;
       const [read, ...others] = [row, ...rows].map((id) => history.operation(id));
@@ -161,7 +160,7 @@ function duplicates(history: History, { updates, finalReads }: Replicas): Anomal
  * that a final read returned in the opposite order. Only elements that were appended exactly once are considered.
  */
 function reorderedAppends(history: History, { updates, finalReads }: Replicas): Anomaly[] {
-  const updatesOf = groupBy(updates, (row) => canonical(updateValue(history, row)));
+  const updatesOf = Map.groupBy(updates, (row) => canonical(updateValue(history, row)));
   for (const row of finalReads.values()) {
     /**
      * The loop below walks through the list. This maps each node to the append that was invoked last on that node,

@@ -313,9 +313,9 @@ function gossip(seed: number, crashed: number, dropped: number): History {
   );
 }
 
-test('converged replicas pass; a replica that lacks an element is found', () => {
+test('converged replicas pass; a replica that lacks an element is found', async () => {
   let found = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(1e6), fc.integer({ min: 1, max: 30 }), (seed, dropped) => {
       for (const crashed of [0, 0.05])
         expect(checkWithCounterexamples(convergence(), gossip(seed, crashed, -1)).valid).not.toBe(false);

@@ -1,6 +1,5 @@
 import type { Anomaly, CheckContext, Checker, Extent, Verdict } from '../../checker.ts';
 import { extent } from '../../extent.ts';
-import { groupBy } from '../../tools/groups.ts';
 import { histogram, quantiles } from '../../histogram.ts';
 import type { History } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
@@ -251,7 +250,7 @@ function missingEvidence(
  */
 function divergentReads({ finalReads }: Replicas, comparison: Comparison): [row: number, other: number][] {
   const rows = [...finalReads.values()];
-  const groups = groupBy(rows, (row) => comparison.certainId(row));
+  const groups = Map.groupBy(rows, (row) => comparison.certainId(row));
   const byAgreement = [...groups.values()].toSorted((a, b) => b.length - a.length).flat();
   const reported = new Set<number>();
   const found: [number, number][] = [];

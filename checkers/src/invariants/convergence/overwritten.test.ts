@@ -115,9 +115,9 @@ test.each([
   ['an element of a set', ELEMENT, (of: number | null) => of && 1],
 ])(
   '%s may end with exactly the values that no update has replaced after seeing them',
-  (_, encoding, narrow) => {
+  async (_, encoding, narrow) => {
     const verdicts = new Set<unknown>();
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { minLength: 2, maxLength: 9 }), value, (drawn, last) => {
         fc.pre(drawn.some(({ isRead, outcome }) => !isRead && outcome !== 'fail'));
         const steps = drawn.map((one) => ({ ...one, value: narrow(one.value) }));

@@ -1,5 +1,4 @@
 import type { History } from '../../history.ts';
-import { groupBy } from '../../tools/groups.ts';
 import { replicaOf } from './replicas.ts';
 
 /** The operations on one register, or on one element of a set, classified by how they relate to a particular value. */
@@ -41,7 +40,7 @@ export function findOverwriting(history: History, accesses: Accesses): Overwriti
   const { writes, reads, others, isInitial } = accesses;
   const [first] = others;
   if (first === undefined) return undefined;
-  const othersAt = groupBy(others, (row) => replicaOf(history, row));
+  const othersAt = Map.groupBy(others, (row) => replicaOf(history, row));
   let found: Overwriting | undefined = { by: first, seen: [] };
   for (const write of writes) {
     const by = firstAfter(history, write, othersAt.get(replicaOf(history, write)));
@@ -58,7 +57,7 @@ function afterRead(
   others: readonly number[],
 ): Overwriting | undefined {
   const placeOf = (row: number): string => `${history.session[row]} ${history.node[row]}`;
-  const othersAt = groupBy(others, placeOf);
+  const othersAt = Map.groupBy(others, placeOf);
   for (const read of reads) {
     const by = firstAfter(history, read, othersAt.get(placeOf(read)));
     if (by !== undefined) return { by, seen: [write, read] };

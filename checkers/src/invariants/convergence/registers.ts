@@ -4,7 +4,6 @@ import { OK } from '../../history/outcome-codes.ts';
 import { canonical } from '../../history/values.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { atTime, clientName, joinNames, keyPhrase } from '../../phrases.ts';
-import { groupBy } from '../../tools/groups.ts';
 import { anomaly } from '../../verdict-from.ts';
 import { updateValue, valueOf } from './contents.ts';
 import { findOverwriting, type Overwriting } from './overwritten.ts';
@@ -18,7 +17,7 @@ export function registerAnomalies(history: History, replicas: Replicas): Anomaly
   const { updates, allReads, finalReads, lastUpdate } = replicas;
   const returned = (row: number): string => canonical(valueOf(history, row));
   const written = updates.map((row) => canonical(updateValue(history, row)));
-  return [...groupBy(finalReads.values(), returned)].flatMap(([value, rows]) => {
+  return [...Map.groupBy(finalReads.values(), returned)].flatMap(([value, rows]) => {
     const isInitial = value === 'null';
     const writes = updates.filter((_, i) => written[i] === value);
     const others = updates.filter((row, i) => written[i] !== value && history.outcome[row] === OK);

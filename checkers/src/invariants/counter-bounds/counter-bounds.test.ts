@@ -83,9 +83,9 @@ function within(history: History): boolean {
     });
 }
 
-test('a read is valid if and only if it lies between the smallest and the largest possible sum', () => {
+test('a read is valid if and only if it lies between the smallest and the largest possible sum', async () => {
   const outcomes = { true: 0, false: 0, unknown: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(
       histories(
         counter,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { onFixedSeed, runs } from '../../linearizable/testing/reference-comparison.ts';
 import type { Operation } from '../../history.ts';
@@ -20,9 +20,9 @@ function step(total: number, { f, input, output }: Operation): number | undefine
   return output === undefined || output === input || output === next ? next : undefined;
 }
 
-test('with increments and decrements, the counter agrees with brute force, and its bounds report no violation in a legal history', () => {
+test('with increments and decrements, the counter agrees with brute force, and its bounds report no violation in a legal history', async () => {
   const answers = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(historiesOf(fc.array(operation, { minLength: 1, maxLength: 6 })), (history) => {
       const [exact, bounds] = ['counter', 'counter-bounds'].map((name) =>
         verdictOn(checkers.get(name)!(), history),

@@ -196,7 +196,7 @@ function isLog(load: Load): boolean {
 test('logs are judged as by trying all orders', async () => {
   const answers = new Set<unknown>();
   await fc.assert(
-    fc.asyncProperty(loads, async (load) => {
+    fc.property(loads, async (load) => {
       const { valid, anomalies } = await log().check(tabulate(eventsOf(load)).history, unlimited());
       answers.add(valid);
       const polled = chainsOf(load).flatMap((chain) => chain.map(([, value]) => value));
@@ -344,7 +344,7 @@ test('concurrent transactions are valid if they can commit in some order, each a
     );
   const ids = [0, 1, 2, 3];
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.array(fc.subarray(ids, { maxLength: 2 }), { minLength: 4, maxLength: 4 }),
       async (polled) => {
         const entries = (logs: readonly number[]): string =>

@@ -1,6 +1,5 @@
 import type { Anomaly, Checker, Extent, Verdict } from '../../checker.ts';
 import { atLeast, extent, extentOfExamples, passive } from '../../extent.ts';
-import { groupBy } from '../../tools/groups.ts';
 import type { History, Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { clientName, count, subject } from '../../phrases.ts';
@@ -80,8 +79,8 @@ function check(history: History): Verdict {
     polls.push(...consumers.batchesOf(op));
     sends.push(...sendsOf(op));
   }
-  const sendsByKey = groupBy(sends, ({ key }) => key);
-  const pollsByKey = groupBy(polls, ({ key }) => key);
+  const sendsByKey = Map.groupBy(sends, ({ key }) => key);
+  const pollsByKey = Map.groupBy(polls, ({ key }) => key);
   const keys = new Set([...sendsByKey.keys(), ...pollsByKey.keys()]);
   const uncommitted = uncommittedPolls(history, sends, polls);
   const anomalies = [...keys].flatMap((key) =>
@@ -340,7 +339,7 @@ function* sendsOutOfOrder(
 ): Generator<{ op: Operation; entry: Place; earlier: Entry; how: string }> {
   const later = new Set(Array.from(placeOf.keys(), ({ op, step }) => (step > 0 ? op.id : -1)));
   const steps = [...placeOf.keys(), ...polls].filter(({ op }) => later.has(op.id));
-  for (const ofTransaction of groupBy(steps, ({ op }) => op.id).values()) {
+  for (const ofTransaction of Map.groupBy(steps, ({ op }) => op.id).values()) {
     let furthest: { earlier: Entry; how: string } | undefined;
     const isBehind = ({ offset }: Entry): boolean =>
       furthest !== undefined && (offset as Offset) < (furthest.earlier.offset as Offset);
@@ -461,8 +460,8 @@ function judgeLog(
         );
     }
   }
-  const sendsOfValue = groupBy(sends, ({ entry }) => canonical(entry.value));
-  for (const [name, all] of groupBy(order, ({ value }) => canonical(value))) {
+  const sendsOfValue = Map.groupBy(sends, ({ entry }) => canonical(entry.value));
+  for (const [name, all] of Map.groupBy(order, ({ value }) => canonical(value))) {
     const candidates = (sendsOfValue.get(name) ?? []).filter(({ op }) => op.outcome !== 'fail');
     const [first] = all as [Place];
     const [last] = all.slice(-1) as [Place];

@@ -2,7 +2,6 @@ import type { Anomaly, Precedence } from '../../checker.ts';
 import type { History, Operation } from '../../history.ts';
 import { canonical } from '../../history/values.ts';
 import { subject, printed } from '../../phrases.ts';
-import { groupBy } from '../../tools/groups.ts';
 import { components } from '../../transactions/graph/components.ts';
 import { addEdge, emptyEdges, graphOf, WR } from '../../transactions/graph/graph.ts';
 import { shortestCycle, createSearch } from '../../transactions/graph/shortest-cycle.ts';
@@ -41,7 +40,7 @@ export function uncommittedPolls(
   const senders = new Set(sends.map(({ op }) => op.id));
   const pollsOfSenders = polls.filter(({ op }) => senders.has(op.id));
   if (pollsOfSenders.length === 0) return [];
-  const sendsOf = groupBy(
+  const sendsOf = Map.groupBy(
     sends.filter(({ op }) => op.outcome !== 'fail'),
     ({ key, entry }) => canonical([key, entry.value]),
   );
@@ -79,7 +78,7 @@ function cyclesOf(operations: number, deliveries: readonly Delivery[]): Preceden
   const graph = graphOf(operations, edges);
   const { of, count, nodes, start } = components(graph);
   const search = createSearch(operations);
-  const deliveriesTo = groupBy(deliveries, ({ to }) => to);
+  const deliveriesTo = Map.groupBy(deliveries, ({ to }) => to);
   return Array.from({ length: count }, (_, component) => {
     const members = nodes.subarray(start[component], start[component + 1]);
     const budget = { edges: VISITS_PER_EDGE * edges.length };

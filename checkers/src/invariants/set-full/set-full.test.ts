@@ -144,9 +144,9 @@ const overlapping = fc.array(turn, { minLength: 1, maxLength: 12 }).map((turns) 
   ),
 );
 
-test('counts follow from the definitions, and every counterexample is a violation on its own', () => {
+test('counts follow from the definitions, and every counterexample is a violation on its own', async () => {
   const kinds = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(overlapping, (history) => {
       const { facts, anomalies } = judgeAlone(setFull(), history);
       expect(facts).toMatchObject(naive(history));
@@ -194,8 +194,8 @@ function simulated(seed: number, order: 'kept' | 'sorted' | 'shuffled'): History
   );
 }
 
-test('large sets are tracked correctly for any order of the returned elements', () => {
-  fc.assert(
+test('large sets are tracked correctly for any order of the returned elements', async () => {
+  await fc.assert(
     fc.property(fc.nat(1e6), fc.constantFrom('kept', 'sorted', 'shuffled' as const), (seed, order) => {
       const history = simulated(seed, order);
       // A counterexample may omit all adds of one type, and an element of that type then has an unexpected form.

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { onFixedSeed, runs, unlimited } from '../../linearizable/testing/reference-comparison.ts';
 import type { Operation } from '../../history.ts';
@@ -43,9 +43,9 @@ function broker(held: readonly unknown[], { f, input, output }: Operation): read
   return output === undefined || held.includes(output) ? held : undefined;
 }
 
-test('agrees with brute force, with proofs of at most three operations', () => {
+test('agrees with brute force, with proofs of at most three operations', async () => {
   const kinds = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(historiesOf(conversations), (history) => {
       const { valid, anomalies } = verdictOn(redelivery({ withinMs: 0 }), history);
       kinds.add(anomalies[0]?.kind ?? String(valid));

@@ -5,7 +5,6 @@ import { mapKey } from '../../history/values.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { atTime, clientName, count, keyPhrase, subject, timeApart } from '../../phrases.ts';
 import { defineChecker } from '../../define-checker.ts';
-import { groupBy } from '../../tools/groups.ts';
 import { anomaly, examplesOf, verdictFrom } from '../../verdict-from.ts';
 import { having } from '../../checker-description.ts';
 import { ENQUEUE, READ, WITHOUT_RESULT } from '../../forms.ts';
@@ -51,10 +50,10 @@ function check(history: History, withinMs: number): Verdict {
   const anomalies: Anomaly[] = [];
   const facts = { messages: 0, deliveries: 0, redeliveries: 0, 'may still be in the queue': 0 };
   let repeated: Operation | undefined;
-  for (const queue of groupBy([...history], ({ key }) => key).values()) {
+  for (const queue of Map.groupBy([...history], ({ key }) => key).values()) {
     const end = emptyEnd(queue);
     const named = queue.filter((op) => op.f !== 'receive' || isDelivery(op));
-    for (const operations of groupBy(named, (op) => mapKey(messageOf(op))).values()) {
+    for (const operations of Map.groupBy(named, (op) => mapKey(messageOf(op))).values()) {
       const deliveries = operations.filter(isDelivery);
       const [enqueue, again] = operations.filter(({ f, outcome }) => f === 'enqueue' && outcome !== 'fail');
       repeated ??= again;

@@ -184,7 +184,7 @@ const words: readonly OperationChoices[] = [
   { f: 'dequeue', inputs: [undefined], answers: [null, 1, 2, 3, 4, 5, 6, 7, 8] },
 ];
 
-test('the number of lost elements is the minimum over all explanations', () => {
+test('the number of lost elements is the minimum over all explanations', async () => {
   const turn = fc.record({
     put: fc.boolean(),
     from: fc.nat(40),
@@ -193,7 +193,7 @@ test('the number of lost elements is the minimum over all explanations', () => {
     crashes: fc.nat(4),
   });
   let lost = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(turn, { minLength: 2, maxLength: 10 }), (turns) => {
       const lines = turns.map(({ put, from, length, empty, crashes }, i) => {
         const what = put ? `enqueue ${i}` : `dequeue → ${empty > 0 ? '∅' : (i * 7) % turns.length}`;
@@ -211,9 +211,9 @@ test('the number of lost elements is the minimum over all explanations', () => {
   });
 });
 
-test('linearizable queues pass, also with repeated values', () => {
+test('linearizable queues pass, also with repeated values', async () => {
   const outcomes = { true: 0, false: 0, unknown: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(histories(queue, words, { operations: 9, correctShare: 0.9 }), (history) => {
       const { valid } = checkWithCounterexamples(totalQueue(), anyHistory(history));
       outcomes[`${valid}`]++;
@@ -266,8 +266,8 @@ function cameOut(history: History): boolean {
   return [...history].every(({ f, input }) => f !== 'enqueue' || out.has(input));
 }
 
-test('correct queues pass; a planted loss or duplicate is always found', () => {
-  fc.assert(
+test('correct queues pass; a planted loss or duplicate is always found', async () => {
+  await fc.assert(
     fc.property(fc.nat(1e6), fc.integer({ min: 20, max: 150 }), (seed, when) => {
       const correct = simulated(seed, 0);
       // The verdict is unknown if an element was enqueued during the final drain and is still in the queue.

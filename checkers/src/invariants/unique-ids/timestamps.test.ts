@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { onFixedSeed, runs } from '../../linearizable/testing/reference-comparison.ts';
 import type { Operation } from '../../history.ts';
@@ -9,12 +9,12 @@ import { timestamps } from './timestamps.ts';
 const grow = (last: number, { output = last + 0.001 }: Operation): number | undefined =>
   (output as number) > last ? (output as number) : undefined;
 
-test('agrees with brute force, and two operations prove a violation', () => {
+test('agrees with brute force, and two operations prove a violation', async () => {
   const drawn = fc
     .array(fc.nat(3), { minLength: 2, maxLength: 6 })
     .map((offsets) => offsets.map((offset, i) => ({ f: 'generate', output: i + offset })));
   const answers = new Set<unknown>();
-  fc.assert(
+  await fc.assert(
     fc.property(historiesOf(drawn), (history) => {
       const { valid, anomalies } = verdictOn(timestamps(), history);
       answers.add(valid);

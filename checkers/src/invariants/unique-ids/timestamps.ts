@@ -4,7 +4,6 @@ import type { History, Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { atTime, clientName, keyPhrase, subject, timeApart, printed } from '../../phrases.ts';
 import { defineChecker } from '../../define-checker.ts';
-import { groupBy } from '../../tools/groups.ts';
 import { anomaly, examplesOf, verdictFrom } from '../../verdict-from.ts';
 import type { Form } from '../../checker-description.ts';
 import { isNumber } from '../../forms.ts';
@@ -42,7 +41,7 @@ export function timestamps(): Checker {
 function check(history: History): Verdict {
   const given = [...history].filter(({ outcome }) => outcome === 'ok');
   const anomalies: Anomaly[] = [];
-  const byKey = groupBy(given, ({ key }) => key);
+  const byKey = Map.groupBy(given, ({ key }) => key);
   for (const operations of byKey.values()) {
     const falling = operations.toSorted((a, b) => compare(b.output, a.output));
     /**

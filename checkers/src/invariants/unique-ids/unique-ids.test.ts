@@ -51,8 +51,8 @@ test('different keys may have equal ids', () => {
 const part = fc.oneof(fc.nat(3), fc.constantFrom('a', 'b', '1'));
 const anyId = fc.oneof(part, fc.array(part, { maxLength: 2 }), fc.record({ node: part, number: part }));
 
-test('a number, a text, a list or an object can be an id; equal JSON is a violation', () => {
-  fc.assert(
+test('a number, a text, a list or an object can be an id; equal JSON is a violation', async () => {
+  await fc.assert(
     fc.property(fc.array(anyId, { minLength: 2, maxLength: 8 }), (raw) => {
       const ids = (JSON.parse(JSON.stringify(raw)) as unknown[]).map((id, i) => [id, i % 2]);
       const picture = ids
@@ -72,9 +72,9 @@ test('a number, a text, a list or an object can be an id; equal JSON is a violat
   );
 });
 
-test('ids in batches are judged as if each had been a result of its own', () => {
+test('ids in batches are judged as if each had been a result of its own', async () => {
   const batches = fc.array(fc.array(fc.integer({ min: 0, max: 99 }), { maxLength: 4 }), { minLength: 2 });
-  fc.assert(
+  await fc.assert(
     fc.property(batches, (lists) => {
       fc.pre(new Set(lists.map(({ length }) => length)).size > 1);
       const history = historyFromPicture(

@@ -33,7 +33,7 @@ const elements = [5, 2, 8, 1, 9, 4, 7, 3, 6];
 
 test.each(named)(
   'the checker agrees with brute force on a %s with unique elements, crashes and empty takes',
-  (_, model) => {
+  async (_, model) => {
     const { put, take } = model.container as { put: string; take: string };
     const choices: OperationChoices[] = [
       { f: put, inputs: elements, once: true, answers: [undefined] },
@@ -41,7 +41,7 @@ test.each(named)(
     ];
     const found = { true: 0, false: 0, inapplicable: 0 };
     for (const correctShare of [0.7, 0.97])
-      fc.assert(
+      await fc.assert(
         fc.property(histories(model, choices, { operations: 9, clients: 5, correctShare }), (history) => {
           compareWithReference(history, model);
           found[String(judgeContainer(history, model.container!).valid) as 'true']++;
@@ -55,14 +55,14 @@ test.each(named)(
   },
 );
 
-test('the search over pairs agrees with brute force on queues whose elements repeat', () => {
+test('the search over pairs agrees with brute force on queues whose elements repeat', async () => {
   const choices: OperationChoices[] = [
     { f: 'enqueue', inputs: [1, 2, 3], answers: [undefined] },
     { f: 'dequeue', inputs: [undefined], answers: [null, 1, 2, 3] },
   ];
   const found = { true: 0, false: 0 };
   for (const correctShare of [0.7, 0.97])
-    fc.assert(
+    await fc.assert(
       fc.property(histories(queue, choices, { operations: 10, clients: 5, correctShare }), (history) => {
         const { valid } = judgeRepeatedElements(
           anyHistory(history),
@@ -88,8 +88,8 @@ const loads = fc.record({
   takes: fc.constantFrom(0.4, 0.5, 0.6),
 });
 
-test.each(named)('histories of a correct %s are valid, with a correct proof', (kind, model) => {
-  fc.assert(
+test.each(named)('histories of a correct %s are valid, with a correct proof', async (kind, model) => {
+  await fc.assert(
     fc.property(loads, fc.constantFrom(0, 0.05, 0.2), (load, crashed) => {
       const history: Recorded = containerHistory({ kind, ...load, crashed });
       fc.pre(judgeContainer(history, model.container!).valid !== 'inapplicable');
@@ -187,9 +187,9 @@ test.each(
   named.flatMap(([kind, model]) => Object.keys(changes).map((change) => [kind, change, model] as const)),
 )(
   'a %s that returns %s is detected, and the counterexample contains the operation at fault',
-  (kind, change, model) => {
+  async (kind, change, model) => {
     let changed = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(loads, fc.nat(), (load, pick) => {
         const history: Recorded = containerHistory({ kind, ...load });
         const known = elementsOf(history, model.container!);
@@ -213,9 +213,9 @@ test.each(
 
 test.each(named)(
   'the verdict on a %s does not depend on element names, process ids, times, or operations without effect',
-  (kind, model) => {
+  async (kind, model) => {
     const { put, take } = model.container as { put: string; take: string };
-    fc.assert(
+    await fc.assert(
       fc.property(loads, fc.nat(), fc.nat(), (load, from, to) => {
         const history: Recorded = containerHistory({ kind, ...load, operations: 40 });
         if (from % 2 === 0) history.output[from % history.length] = history.output[to % history.length]!;
@@ -245,8 +245,8 @@ test.each(named)(
   },
 );
 
-test.each(named)('a legal %s history stays legal without some of its elements', (kind, model) => {
-  fc.assert(
+test.each(named)('a legal %s history stays legal without some of its elements', async (kind, model) => {
+  await fc.assert(
     fc.property(loads, fc.integer({ min: 2, max: 5 }), (load, every) => {
       const history: Recorded = containerHistory({ kind, ...load });
       const byElement = [...history].filter((op) => {

@@ -62,10 +62,10 @@ test.each([
   ],
 ] as const)(
   'the checker agrees with brute force on %s to which nothing is appended twice',
-  (_, model, choices) => {
+  async (_, model, choices) => {
     const found = { true: 0, false: 0, inapplicable: 0 };
     for (const correctShare of [0.7, 0.97])
-      fc.assert(
+      await fc.assert(
         fc.property(
           histories(model, choices as readonly OperationChoices[], {
             operations: 6,
@@ -108,10 +108,10 @@ test.each([
       { f: 'read', inputs: [undefined], answers: [...sequencesOf(['a', 'b', 'c', 'a'], 3)] },
     ],
   ],
-] as const)('the checker agrees with brute force on %s with repeated parts', (_, model, choices) => {
+] as const)('the checker agrees with brute force on %s with repeated parts', async (_, model, choices) => {
   const found = { true: 0, false: 0, inapplicable: 0 };
   for (const correctShare of [0.7, 0.97])
-    fc.assert(
+    await fc.assert(
       fc.property(
         histories(model, choices as readonly OperationChoices[], { operations: 7, clients: 4, correctShare }),
         (history) => {
@@ -147,10 +147,10 @@ test.each([
       { f: 'read', inputs: [undefined], answers: [...sequencesOf(['a', 'b', 'a', 'b', 'a'], 4)] },
     ],
   ],
-] as const)('the prefix search agrees with brute force on %s', (_, model, choices) => {
+] as const)('the prefix search agrees with brute force on %s', async (_, model, choices) => {
   const found = { true: 0, false: 0 };
   for (const correctShare of [0.7, 0.97])
-    fc.assert(
+    await fc.assert(
       fc.property(
         histories(model, choices as readonly OperationChoices[], { operations: 7, clients: 5, correctShare }),
         (history) => {
@@ -169,8 +169,8 @@ test.each([
   });
 });
 
-test('texts of 50 clients are decided if parts are prefixes of each other, such as 1 and 11', () => {
-  fc.assert(
+test('texts of 50 clients are decided if parts are prefixes of each other, such as 1 and 11', async () => {
+  await fc.assert(
     fc.property(fc.nat(), fc.constantFrom(0, 0.05), (seed, crashed) => {
       const load = { operations: 600, clients: 50, puts: 0.05, seed, crashed, write: String };
       const history = growingHistory(load);
@@ -196,8 +196,8 @@ const loads = fc.record({
   puts: fc.constantFrom(0, 0.05, 0.3),
 });
 
-test('histories of a correct text store are valid without a search, with a correct proof', () => {
-  fc.assert(
+test('histories of a correct text store are valid without a search, with a correct proof', async () => {
+  await fc.assert(
     fc.property(loads, (load) => {
       const history = growingHistory(load);
       const verdict = linearizable(kv).check(history, unlimited()) as Verdict;
@@ -208,8 +208,8 @@ test('histories of a correct text store are valid without a search, with a corre
   );
 });
 
-test('a stale get among 50 clients is detected and shown by few operations', () => {
-  fc.assert(
+test('a stale get among 50 clients is detected and shown by few operations', async () => {
+  await fc.assert(
     fc.property(fc.nat(), (seed) => {
       const history = growingHistory({ operations: 1500, clients: 50, puts: 0.05, seed, stale: 1 });
       const verdict = linearizable(kv).check(history, unlimited()) as Verdict;

@@ -1,6 +1,5 @@
 import { ILLEGAL, type KnownModel } from '../../model.ts';
 import { SUCCESS } from '../../forms.ts';
-import { groupBy } from '../../tools/groups.ts';
 import type { Operation } from '../../history.ts';
 
 export type LockOps = {
@@ -84,7 +83,7 @@ function holds(
 ): readonly Operation<LockOps>[] {
   const keptIds = new Set(kept.map((op) => op.id));
   const refused = kept.filter(({ f, output }) => f === 'acquire' && output === false);
-  for (const operations of groupBy(all, ({ process }) => process).values())
+  for (const operations of Map.groupBy(all, ({ process }) => process).values())
     for (const hold of holdsOf(
       operations.filter(({ outcome, output }) => outcome !== 'fail' && output !== false),
     )) {

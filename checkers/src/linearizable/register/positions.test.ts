@@ -6,9 +6,9 @@ import { densePositions } from './positions.ts';
 test.each([
   { max: NEVER - 1, minLength: 2 },
   { max: 4000, minLength: 20 },
-])('sparse positions up to $max become their ranks', ({ max, minLength }) => {
+])('sparse positions up to $max become their ranks', async ({ max, minLength }) => {
   const positions = fc.uniqueArray(fc.integer({ min: 2000, max }), { minLength });
-  fc.assert(
+  await fc.assert(
     fc.property(positions, (all) => {
       const length = Math.ceil(all.length / 2);
       const [call, returned] = [0, 1].map((end) =>

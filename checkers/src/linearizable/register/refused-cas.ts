@@ -10,7 +10,7 @@ import {
   ValueOrder,
   WRITTEN,
 } from './value-order.ts';
-import { membersOf, grouped, groupBy } from '../../tools/groups.ts';
+import { membersOf, grouped } from '../../tools/groups.ts';
 import { firstWhere } from '../../tools/binary-search.ts';
 import { INITIAL, type Clusters } from './clusters.ts';
 import type { Positions } from './positions.ts';
@@ -61,7 +61,7 @@ export function placeRefusals(steps: RegisterSteps, groups: Clusters, at: Positi
   }
   addFirstReturns(events, values);
   const order = new ValueOrder(values, replaced, groups.expected, refusals);
-  const optionalByKey = groupBy(optional, (c) => groups.key[c] + 1);
+  const optionalByKey = Map.groupBy(optional, (c) => groups.key[c] + 1);
   const unplaced = new Set<number>();
   const orders = new Map<number, Int32Array>();
   for (const [k, ofKey] of groupEvents(events, values, refusals, groups.distinct.length)) {

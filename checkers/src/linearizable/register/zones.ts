@@ -1,4 +1,4 @@
-import { groupBy, grouped } from '../../tools/groups.ts';
+import { grouped } from '../../tools/groups.ts';
 import {
   clusters,
   INITIAL,
@@ -181,7 +181,7 @@ function violationInside(
   call: Int32Array,
   returned: Int32Array,
 ): number[] {
-  const readers = groupBy(
+  const readers = Map.groupBy(
     Array.from(groups.of.keys()).filter((i) => steps.kind[i] === READ && groups.of[i] !== -1),
     (i) => groups.of[i],
   );

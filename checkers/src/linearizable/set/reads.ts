@@ -1,4 +1,4 @@
-import { groupBy, membersOf, indexesBy } from '../../tools/groups.ts';
+import { membersOf, indexesBy } from '../../tools/groups.ts';
 import { decode } from '../../history/values.ts';
 import { illegal, type Judgement } from '../judgement.ts';
 import {
@@ -148,7 +148,7 @@ function positionsIn({ history, kind, rows, from }: SetOperations, chain: Chain)
     return found;
   };
   const byLevel = indexesBy(since, levels + 1);
-  const readsAt = groupBy(reads, (row) => levelOf.get(row) as number);
+  const readsAt = Map.groupBy(reads, (row) => levelOf.get(row) as number);
   /**
    * Of the reads of the whole set that have been placed so far, the one that takes effect last. Every read of a larger
    * set must come after it, and so must the adds that are still to be placed.

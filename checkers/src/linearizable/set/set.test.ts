@@ -44,10 +44,10 @@ test.each<readonly [string, readonly OperationChoices[]]>([
       { f: 'read', inputs: [undefined], answers: subsets },
     ],
   ],
-])('the checker agrees with brute force on a set %s', (_, choices) => {
+])('the checker agrees with brute force on a set %s', async (_, choices) => {
   const found = { true: 0, false: 0 };
   for (const correctShare of [0.75, 0.95])
-    fc.assert(
+    await fc.assert(
       fc.property(histories(set, choices, { operations: 9, clients: 5, correctShare }), (history) => {
         const { valid, facts } = compareWithReference(history, set);
         expect(facts['algorithm']).not.toContain('search over configurations');
@@ -67,8 +67,8 @@ const loads = fc.record({
   reads: fc.constantFrom(0, 0.1),
 });
 
-test('histories of a correct set are valid, with a correct proof', () => {
-  fc.assert(
+test('histories of a correct set are valid, with a correct proof', async () => {
+  await fc.assert(
     fc.property(loads, fc.constantFrom(0, 0.05, 0.3), (load, crashed) => {
       const history: History<SetOps> = setHistory({ ...load, crashed });
       const verdict = judge(history);
@@ -79,9 +79,9 @@ test('histories of a correct set are valid, with a correct proof', () => {
   );
 });
 
-test('a wrong result of contains is detected and is part of the counterexample', () => {
+test('a wrong result of contains is detected and is part of the counterexample', async () => {
   let changed = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(loads, fc.nat(), (load, pick) => {
       const history: History<SetOps> = setHistory(load);
       const all = [...history];

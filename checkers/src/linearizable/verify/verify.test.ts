@@ -71,10 +71,10 @@ const reached = {
   rejected: new Set<string>(),
 };
 
-test.each(names)('verdicts of %s can be verified, valid or not', (name) => {
+test.each(names)('verdicts of %s can be verified, valid or not', async (name) => {
   const { kind, steps, check } = checkersByName[name];
   const counts = { true: 0, false: 0, unknown: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(histories(kind, steps), (rows) => {
       const txns = fromSimulation(rows);
       const verdict = check(txns);
@@ -95,10 +95,10 @@ test.each(names)('verdicts of %s can be verified, valid or not', (name) => {
 
 test.each(names.filter((name) => /serializable$|sequential/.test(name)))(
   'a changed proof of %s is rejected',
-  (name) => {
+  async (name) => {
     const { kind, steps, check } = checkersByName[name];
     let tampered = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(histories(kind, steps), fc.nat(), fc.nat(), (rows, a, b) => {
         const txns = fromSimulation(rows);
         const verdict = check(txns) as Verdict & { readonly order?: readonly number[] };
@@ -123,10 +123,10 @@ test.each(names.filter((name) => /serializable$|sequential/.test(name)))(
 
 test.each(names)(
   'a counterexample of %s without one of its operations is rejected, and so is one for a valid history',
-  (name) => {
+  async (name) => {
     const { kind, steps, check } = checkersByName[name];
     let rejected = 0;
-    fc.assert(
+    await fc.assert(
       fc.property(histories(kind, steps), fc.nat(), (rows, at) => {
         const txns = fromSimulation(rows);
         const verdict = check(txns);

@@ -73,7 +73,7 @@ const histories: fc.Arbitrary<History> = fc
 
 test('no line contradicts the checker of its model, whichever verdicts were known before', async () => {
   await fc.assert(
-    fc.asyncProperty(histories, fc.subarray(Object.values(checkerByModel)), async (history, subset) => {
+    fc.property(histories, fc.subarray(Object.values(checkerByModel)), async (history, subset) => {
       const known = subset.map((checker) => check(checker, history));
       const map = (await registerMap(history, {}, known)) ?? [];
       const wrong = map.filter(({ promise, proof }) => {
@@ -101,7 +101,7 @@ test('the local models get the same results from the keys that are not lineariza
   });
   const local = ['strongly regular', 'regular', 'safe'].map((name) => checkerByModel[name]);
   await fc.assert(
-    fc.asyncProperty(loads, fc.boolean(), async (load, isKnown) => {
+    fc.property(loads, fc.boolean(), async (load, isKnown) => {
       const history = anyHistory(registerHistory(load).history);
       const verdict = check(checkerByModel['linearizable'], history);
       fc.pre(verdict.valid === false);
@@ -210,7 +210,7 @@ test('what the keys with anomalies refute is also violated by the whole history'
     behind: fc.integer({ min: 1, max: 2 }),
   });
   await fc.assert(
-    fc.asyncProperty(loads, async (load) => {
+    fc.property(loads, async (load) => {
       const history = anyHistory(registerHistory(load).history);
       const known = [check(checkerByModel['linearizable'], history)];
       // The clock stands still, and the time is just too short for the models of sessions on the whole history.

@@ -170,10 +170,10 @@ const MODELS: readonly (readonly [name: string, checker: Checker, holds: (histor
 
 test.each(MODELS)(
   '%s: compare-and-sets are judged as by trying all that they may have found',
-  (name, checker, holds) => {
+  async (name, checker, holds) => {
     const verdicts = new Set<unknown>();
     for (const repeats of [false, true])
-      fc.assert(
+      await fc.assert(
         fc.property(histories(repeats), (history) => {
           const { valid, reason = '', anomalies } = verdictOf(checker, history);
           verdicts.add(valid);

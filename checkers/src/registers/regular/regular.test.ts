@@ -144,9 +144,9 @@ const words: readonly OperationChoices[] = [
   { f: 'read', inputs: [undefined], answers: [1, 2, null, 3, 4] },
 ];
 
-test('each condition holds if and only if brute force over all orders of the writes says so', () => {
+test('each condition holds if and only if brute force over all orders of the writes says so', async () => {
   const outcomes = new Map<string, number>();
-  fc.assert(
+  await fc.assert(
     fc.property(histories(register, words, { operations: 8, correctShare: 0.7 }), (history) => {
       const kept = satisfiedConditions(anyHistory(history));
       for (const name of names) {
@@ -164,7 +164,7 @@ test('each condition holds if and only if brute force over all orders of the wri
   });
 });
 
-test('strongly regular is always decided if every value is written once', () => {
+test('strongly regular is always decided if every value is written once', async () => {
   let judged = 0;
   const unique = [1, 2, 3, 4, 5, 6];
   const turn = fc.record({
@@ -174,7 +174,7 @@ test('strongly regular is always decided if every value is written once', () => 
     value: fc.nat(5),
     crashes: fc.nat(9),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(turn, { minLength: 1, maxLength: 8 }), (turns) => {
       const lines = turns.map(({ read, from, length, value, crashes }, i) => {
         const what = read ? `read → ${value === 5 ? '∅' : unique[value]}` : `write ${unique[i] ?? i + 10}`;
@@ -196,8 +196,8 @@ test('strongly regular is always decided if every value is written once', () => 
   });
 });
 
-test('linearizable histories satisfy all three conditions', () => {
-  fc.assert(
+test('linearizable histories satisfy all three conditions', async () => {
+  await fc.assert(
     fc.property(
       fc.nat(1e6),
       fc.constantFrom(undefined, 3),
@@ -220,8 +220,8 @@ test('linearizable histories satisfy all three conditions', () => {
   );
 });
 
-test('a planted stale read is always found', () => {
-  fc.assert(
+test('a planted stale read is always found', async () => {
+  await fc.assert(
     fc.property(fc.nat(1e6), (seed) => {
       const { history, injected } = registerHistory({ operations: 600, clients: 4, seed, stale: 1 });
       fc.pre(injected.length > 0);

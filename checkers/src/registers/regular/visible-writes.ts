@@ -1,7 +1,6 @@
 import type { Operation } from '../../history.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { firstWhere } from '../../tools/binary-search.ts';
-import { groupBy } from '../../tools/groups.ts';
 
 /**
  * Limits on how stale a value may be. It must be one of the last `k` values, and must have been overwritten at most
@@ -47,7 +46,7 @@ export class VisibleWrites {
     this.#unknown = writes.filter(({ outcome }) => outcome === 'info');
     let latest = -1;
     this.#latestReturn = this.#completed.map((write) => (latest = Math.max(latest, write.return)));
-    this.#byValue = groupBy(writes, (write) => print(valueWrittenBy(write)));
+    this.#byValue = Map.groupBy(writes, (write) => print(valueWrittenBy(write)));
   }
 
   isInitial(value: unknown): boolean {

@@ -70,9 +70,9 @@ const range = (k: unknown): { low: number; high: number } => {
   return { low, high: String(k).startsWith('at least') ? Infinity : high };
 };
 
-test('the bounds of k contain the true value, and are exact for 1 and 2; Δ is exact', () => {
+test('the bounds of k contain the true value, and are exact for 1 and 2; Δ is exact', async () => {
   const decided = { exactly: 0, between: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(histories({ writes: 4, reads: 4 }), (history) => {
       const { facts } = checkWithCounterexamples(staleness(), history);
       const k = leastK(history);
@@ -90,10 +90,10 @@ test('the bounds of k contain the true value, and are exact for 1 and 2; Δ is e
   });
 });
 
-test('Δ is exact if writes overlap and only reads show their order', () => {
+test('Δ is exact if writes overlap and only reads show their order', async () => {
   const read = fc.record({ from: fc.nat(60), length: fc.nat(8), value: fc.integer({ min: 1, max: 4 }) });
   let later = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(read, { minLength: 4, maxLength: 7 }), (reads) => {
       const writes = [1, 2, 3, 4].map((value) => `|─ write ${value} ${'─'.repeat(90)}|`);
       const lines = reads.map(
@@ -111,9 +111,9 @@ test('Δ is exact if writes overlap and only reads show their order', () => {
   });
 });
 
-test('verdicts for k = 1, 2 and 3 agree with brute force, or are unknown for 3', () => {
+test('verdicts for k = 1, 2 and 3 agree with brute force, or are unknown for 3', async () => {
   const answers = new Map<string, number>();
-  fc.assert(
+  await fc.assert(
     fc.property(histories({ writes: 5, reads: 6, within: 80 }), (history) => {
       const least = leastK(history, null, 4);
       for (const k of [1, 2, 3]) {
@@ -132,9 +132,9 @@ test('verdicts for k = 1, 2 and 3 agree with brute force, or are unknown for 3',
   });
 });
 
-test('if values repeat, k and Δ are lower bounds', () => {
+test('if values repeat, k and Δ are lower bounds', async () => {
   let violations = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(
       histories({ writes: 4, reads: 4, unique: false }),
       fc.integer({ min: 1, max: 3 }),
@@ -155,8 +155,8 @@ test('if values repeat, k and Δ are lower bounds', () => {
   });
 });
 
-test('a store whose reads lag by one version is 2-atomic for any number of clients', () => {
-  fc.assert(
+test('a store whose reads lag by one version is 2-atomic for any number of clients', async () => {
+  await fc.assert(
     fc.property(
       fc.nat(1e6),
       fc.constantFrom(2, 8, 20),
@@ -170,8 +170,8 @@ test('a store whose reads lag by one version is 2-atomic for any number of clien
   );
 });
 
-test('k = 1 and Δ = 0 are both equivalent to linearizable', () => {
-  fc.assert(
+test('k = 1 and Δ = 0 are both equivalent to linearizable', async () => {
+  await fc.assert(
     fc.property(fc.nat(1e6), fc.nat(1), (seed, behind) => {
       const { history } = registerHistory({ operations: 100, clients: 4, keys: 2, seed, behind });
       const { valid } = linearizable(register).check(history as never, unlimited()) as Verdict;
@@ -182,8 +182,8 @@ test('k = 1 and Δ = 0 are both equivalent to linearizable', () => {
   );
 });
 
-test('a planted stale read and its age are always found', () => {
-  fc.assert(
+test('a planted stale read and its age are always found', async () => {
+  await fc.assert(
     fc.property(fc.nat(1e6), (seed) => {
       const { history, injected } = registerHistory({ operations: 600, clients: 4, seed, stale: 1 });
       fc.pre(injected.length > 0);

@@ -4,7 +4,6 @@
  */
 import type { SessionGuarantee } from '../../sessions/guarantees.ts';
 import type { SmallOperation } from './small-histories.ts';
-import { groupBy } from '../../tools/groups.ts';
 
 /** An operation that took effect. `sources` lists, for each of its reads, the writes that the read observed. */
 interface Event extends SmallOperation {
@@ -151,7 +150,7 @@ const executes = (order: readonly Event[], readers: readonly Event[]): boolean =
 function sessionsOf(events: readonly Event[]): Event[][] {
   const isApart = (a: Event): boolean =>
     a.outcome !== 'ok' && events.some((b) => a.session === b.session && a.index < b.index);
-  return [...groupBy(events, (event) => (isApart(event) ? event : event.session)).values()];
+  return [...Map.groupBy(events, (event) => (isApart(event) ? event : event.session)).values()];
 }
 
 export const sequentialByForce: Definition = (events) =>

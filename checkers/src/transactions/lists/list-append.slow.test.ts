@@ -190,8 +190,8 @@ test('if only real time is violated, the verdict on serializability includes an 
 const seeds = fc.integer({ min: 0, max: 2 ** 31 - 1 });
 const isolations = fc.constantFrom('serializable', 'snapshot', 'read committed', 'dirty' as const);
 
-test('the result agrees with brute force on small histories', () => {
-  fc.assert(
+test('the result agrees with brute force on small histories', async () => {
+  await fc.assert(
     fc.property(seeds, isolations, fc.constantFrom(0, 0, 0.2), (seed, isolation, corrupted) => {
       const txns = simulate({
         kind: 'append',
@@ -225,8 +225,8 @@ test('the result agrees with brute force on small histories', () => {
   );
 });
 
-test('levels stronger than a refuted one are refuted, and those weaker than a proven one are proven', () => {
-  fc.assert(
+test('levels stronger than a refuted one are refuted, and those weaker than a proven one are proven', async () => {
+  await fc.assert(
     fc.property(seeds, isolations, (seed, isolation) => {
       const { levels } = checkListAppend(
         simulate({ kind: 'append', transactions: 30, clients: 5, keys: 3, seed, isolation, crashed: 0.05 }),
@@ -244,8 +244,8 @@ test('levels stronger than a refuted one are refuted, and those weaker than a pr
   );
 });
 
-test('a correct store is never refuted, and the order respects real time', () => {
-  fc.assert(
+test('a correct store is never refuted, and the order respects real time', async () => {
+  await fc.assert(
     fc.property(seeds, (seed) => {
       const load = {
         kind: 'append',
@@ -267,8 +267,8 @@ test('a correct store is never refuted, and the order respects real time', () =>
   );
 });
 
-test('a stale read inserted into a valid history is found and is part of the counterexample', () => {
-  fc.assert(
+test('a stale read inserted into a valid history is found and is part of the counterexample', async () => {
+  await fc.assert(
     fc.property(seeds, (seed) => {
       const rows = simulatedTransactions({ kind: 'append', transactions: 200, clients: 5, seed });
       const wasAppendedBefore = (key: unknown, element: unknown, now: number): boolean =>
@@ -293,8 +293,8 @@ test('a stale read inserted into a valid history is found and is part of the cou
   );
 });
 
-test('the transactions of a counterexample are refuted on their own', () => {
-  fc.assert(
+test('the transactions of a counterexample are refuted on their own', async () => {
+  await fc.assert(
     fc.property(seeds, isolations, (seed, isolation) => {
       const rows = simulatedTransactions({
         kind: 'append',
@@ -339,9 +339,9 @@ test('anomalies that the level allows are listed apart', () => {
   expect(serializable).not.toHaveProperty('allowed');
 });
 
-test('the anomaly that is shown first is forbidden by the requested level, and all prove a violation', () => {
+test('the anomaly that is shown first is forbidden by the requested level, and all prove a violation', async () => {
   const violated = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(1e6), fc.boolean(), (seed, nil) => {
       const rows = simulatedTransactions({
         kind: 'append',

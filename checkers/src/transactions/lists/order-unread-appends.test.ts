@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { runs } from '../../linearizable/testing/reference-comparison.ts';
 import { fromSimulation, simulatedTransactions } from '../../testing/transaction-history.ts';
@@ -21,29 +21,32 @@ test.each([
   ['snapshot', 'snapshot isolation'],
   ['read committed', 'read committed'],
   ['read committed', 'strong read committed'],
-] as const)('a correct store with %s is proven to satisfy %s, whatever was read', (isolation, level) => {
-  fc.assert(
-    fc.property(seeds, fc.constantFrom(2, 5), fc.constantFrom(0, 0.1), (seed, keys, crashed) => {
-      const rows = simulatedTransactions({
-        kind: 'append',
-        transactions: 60,
-        clients: 6,
-        keys,
-        seed,
-        isolation,
-        crashed,
-        failed: 0.05,
-      });
-      const { levels, reason } = checkListAppend(fromSimulation(withFewReads(rows, seed)), { level });
-      fc.pre(!reason?.startsWith('no successful'));
-      expect(levels[level]).toBe('proven');
-    }),
-    { numRuns: runs(150) },
-  );
-});
+] as const)(
+  'a correct store with %s is proven to satisfy %s, whatever was read',
+  async (isolation, level) => {
+    await fc.assert(
+      fc.property(seeds, fc.constantFrom(2, 5), fc.constantFrom(0, 0.1), (seed, keys, crashed) => {
+        const rows = simulatedTransactions({
+          kind: 'append',
+          transactions: 60,
+          clients: 6,
+          keys,
+          seed,
+          isolation,
+          crashed,
+          failed: 0.05,
+        });
+        const { levels, reason } = checkListAppend(fromSimulation(withFewReads(rows, seed)), { level });
+        fc.pre(!reason?.startsWith('no successful'));
+        expect(levels[level]).toBe('proven');
+      }),
+      { numRuns: runs(150) },
+    );
+  },
+);
 
-test('the results for snapshot isolation agree with brute force if appends were never read', () => {
-  fc.assert(
+test('the results for snapshot isolation agree with brute force if appends were never read', async () => {
+  await fc.assert(
     fc.property(seeds, fc.constantFrom('snapshot', 'read committed', 'dirty' as const), (seed, isolation) => {
       const rows = simulatedTransactions({
         kind: 'append',

@@ -100,14 +100,14 @@ function forked(history: History): boolean {
   );
 }
 
-test('a fork is found if and only if the definition is met', () => {
+test('a fork is found if and only if the definition is met', async () => {
   const read = fc.uniqueArray(fc.tuple(fc.nat(5), fc.boolean()), {
     minLength: 1,
     maxLength: 5,
     selector: ([key]) => key,
   });
   const outcomes = { true: 0, false: 0, unknown: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(read, { minLength: 1, maxLength: 5 }), (reads) => {
       const history = historyFromPicture(
         reads
@@ -173,9 +173,9 @@ function forkLast(history: History): void {
   if (twin) for (const step of twin.output as unknown[][]) step[2] = step[2] === null ? 1 : null;
 }
 
-test('ordered snapshots never fork; an inverted one does', () => {
+test('ordered snapshots never fork; an inverted one does', async () => {
   let found = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(1e6), fc.constantFrom(2, 3, 6), (seed, keys) => {
       expect(checkWithCounterexamples(longFork(), simulated(seed, keys, false)).valid).not.toBe(false);
       const history = simulated(seed, keys, true);

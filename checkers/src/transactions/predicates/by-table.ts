@@ -1,5 +1,4 @@
 import { atLeast } from '../../extent.ts';
-import { groupBy } from '../../tools/groups.ts';
 import { examplesOf, verdictFrom } from '../../verdict-from.ts';
 import { implies, LEVELS, requirementOf, type Consistency, type Level } from '../levels.ts';
 import { NO_READS, type TransactionVerdict } from '../verdict.ts';
@@ -45,7 +44,7 @@ export function combineTables(
       : 'unknown';
   };
   const levels = Object.fromEntries(LEVELS.map((each) => [each, proofOf(each)])) as Consistency;
-  const extents = groupBy(
+  const extents = Map.groupBy(
     verdicts.flatMap((verdict) => verdict.extents ?? []),
     ({ effect }) => effect,
   );

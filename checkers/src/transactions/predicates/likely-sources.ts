@@ -1,5 +1,4 @@
 import { print } from '../../linearizable/models/print.ts';
-import { groupBy } from '../../tools/groups.ts';
 import { matches, type Predicate, type RowTransaction } from './steps.ts';
 
 /**
@@ -26,7 +25,7 @@ export const goneBy = (transaction: number): string => `gone by T${transaction}`
  * right.
  */
 export function likelySources(all: readonly RowTransaction[]): Sources {
-  const changes = groupBy(
+  const changes = Map.groupBy(
     all.flatMap((writer) =>
       writer.steps.flatMap(([f, row, value], step) =>
         (f === 'w' || f === 'delete') && writer.operation.outcome !== 'fail'

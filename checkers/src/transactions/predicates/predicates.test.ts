@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { onFixedSeed, runs } from '../../linearizable/testing/reference-comparison.ts';
 import { readHistory } from '../../history/format/read-history.ts';
@@ -84,9 +84,9 @@ test.each([
   { writes: ['insert', 'insert'], initial: undefined },
   { writes: ['insert', 'w', 'delete'], initial: undefined },
   { writes: ['insert', 'w', 'delete'], initial: { a: 1, b: 2 } },
-])('agrees with brute force, with $writes on $initial', ({ writes, initial }) => {
+])('agrees with brute force, with $writes on $initial', async ({ writes, initial }) => {
   const seen: string[] = [];
-  fc.assert(
+  await fc.assert(
     fc.property(historiesOf(transactions(writes, initial)), fc.boolean(), (history, isStrict) => {
       const level = isStrict ? 'strict serializable' : 'serializable';
       const { valid, anomalies, reason } = verdictOn(predicates({ level }), history);
@@ -115,8 +115,8 @@ function together(histories: readonly History[]): History {
   return tabulate(events).history;
 }
 
-test('the verdict on several tables does not need the other levels of each', () => {
-  fc.assert(
+test('the verdict on several tables does not need the other levels of each', async () => {
+  await fc.assert(
     fc.property(twoTables.map(together), fc.constantFrom(...LEVELS), (history, level) => {
       const [first, whole] = [true, false].map((defers) => verdictOn(predicates({ level }), history, defers));
       expect([first.valid, first.anomalies]).toEqual([whole.valid, whole.anomalies]);
@@ -126,8 +126,8 @@ test('the verdict on several tables does not need the other levels of each', () 
   );
 });
 
-test('several tables with updates and deletes agree with brute force on each', () => {
-  fc.assert(
+test('several tables with updates and deletes agree with brute force on each', async () => {
+  await fc.assert(
     fc.property(twoTables, (histories) => {
       const { valid } = verdictOn(predicates(), together(histories));
       const isLegal = (some: Iterable<Operation>): boolean => hasLegalOrder(some, {}, step, false);
@@ -252,9 +252,9 @@ test('only read uncommitted lets a delete that is rolled back hide a row', () =>
   expect(verdictOn(predicates({ level: 'read committed' }), history).valid).toBe(false);
 });
 
-test('a store in which each step sees the latest commits, or those of a replica, causes no false positive at read committed', () => {
-  const lags = fc.infiniteStream(fc.nat(3));
-  fc.assert(
+test('a store in which each step sees the latest commits, or those of a replica, causes no false positive at read committed', async () => {
+  const lags = fc.iterator(fc.nat(3), { minLength: Infinity });
+  await fc.assert(
     fc.property(transactions(['insert', 'w', 'delete']), lags, (drawn, lag) => {
       const tables: Table[] = [{}];
       const all = drawn.map(({ input }) => {

@@ -3,7 +3,6 @@ import { UNKNOWN_CALL_TIME } from '../../history/format/missing-calls.ts';
 import type { History } from '../../history.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { EXTRA_MS, extraBudget, tooLarge, whyUnknown } from '../../tools/budget.ts';
-import { groupBy } from '../../tools/groups.ts';
 import { anomaly, examplesOf, verdictFrom } from '../../verdict-from.ts';
 import { extentOfExamples } from '../../extent.ts';
 import { FAIL, INFO, OK } from '../../history/outcome-codes.ts';
@@ -94,7 +93,7 @@ function check(history: History, level: Level, context: CheckContext): Verdict {
     operation,
     steps: rowStepsOf(operation) ?? [],
   }));
-  const byTable = groupBy(all, ({ operation }) => operation.key);
+  const byTable = Map.groupBy(all, ({ operation }) => operation.key);
   const violation = (anomalies: readonly Anomaly[], disproves: readonly Level[]): Verdict =>
     verdictFrom('', {
       anomalies: examplesOf(anomalies),

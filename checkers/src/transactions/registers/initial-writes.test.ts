@@ -58,10 +58,10 @@ function histories(stepsMax: number): fc.Arbitrary<Transactions> {
   });
 }
 
-test('isolation levels with registers that hold their initial value again', () => {
+test('isolation levels with registers that hold their initial value again', async () => {
   let decided = 0;
   let all = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(histories(2), (txns) => {
       const registers = asRegisters(txns);
       const expected = {

@@ -36,9 +36,9 @@ const smallLoads = fc
 const quickly = (txns: Transactions, level: Level): TransactionVerdict =>
   checkRwRegister(txns, { level }, { ...unlimited(), defersMap: true });
 
-test('read committed with repeated values and deletes is decided as by brute force', () => {
+test('read committed with repeated values and deletes is decided as by brute force', async () => {
   const seen = new Set<unknown>();
-  fc.assert(
+  await fc.assert(
     fc.property(smallLoads, (load) => {
       const txns = historyWith(load, (value) => value % 3 || null);
       const { valid, reason } = quickly(txns, 'read committed');
@@ -52,9 +52,9 @@ test('read committed with repeated values and deletes is decided as by brute for
   });
 });
 
-test('what the guessed sources of reads of deleted keys decide agrees with brute force', () => {
+test('what the guessed sources of reads of deleted keys decide agrees with brute force', async () => {
   const seen = new Set<unknown>();
-  fc.assert(
+  await fc.assert(
     fc.property(smallLoads, (load) => {
       const txns = historyWith(load, (value) => (value % 2 === 0 ? null : value));
       for (const [level, isValid] of [
@@ -74,9 +74,9 @@ test('what the guessed sources of reads of deleted keys decide agrees with brute
   });
 });
 
-test('execution finds only orders that replay in real time, and finds one if there is one and all outcomes are known', () => {
+test('execution finds only orders that replay in real time, and finds one if there is one and all outcomes are known', async () => {
   const seen = new Set<unknown>();
-  fc.assert(
+  await fc.assert(
     fc.property(smallLoads, fc.constantFrom(0, 0.2), fc.constantFrom(2, 3, 9), (load, crashed, values) => {
       const txns = asRegisters(historyWith({ ...load, crashed }, (value) => value % values || null));
       for (const [snapshot, replayed, byForce] of [

@@ -126,8 +126,8 @@ function disagreements(rows: readonly SimulatedTransaction[]): unknown[] {
     .map(([level, isValid]) => ({ level, isValid, result: levels[level as keyof typeof expected] }));
 }
 
-test('the result agrees with brute force on small random histories', () => {
-  fc.assert(
+test('the result agrees with brute force on small random histories', async () => {
+  await fc.assert(
     fc.property(seeds, (seed) => {
       expect(disagreements(randomHistory(seed))).toEqual([]);
     }),
@@ -165,8 +165,8 @@ function hasOrderByForce(txns: Transactions, { family, snapshot }: OrderRequirem
   );
 }
 
-test('a search that assumes timely writes agrees with brute force, which does not', () => {
-  fc.assert(
+test('a search that assumes timely writes agrees with brute force, which does not', async () => {
+  await fc.assert(
     fc.property(orderProblems, requirements, (analysis, requirement) => {
       const { explains } = schedule({ ...analysis, ...requirement, timelyWrites: 'assumed' }, new Budget());
       expect(explains).toBe(hasOrderByForce(analysis.txns, requirement));
@@ -175,9 +175,9 @@ test('a search that assumes timely writes agrees with brute force, which does no
   );
 });
 
-test('the transactions of a forced cycle have no order on their own', () => {
+test('the transactions of a forced cycle have no order on their own', async () => {
   let cycles = 0;
-  fc.assert(
+  await fc.assert(
     fc.property(orderProblems, requirements, (analysis, requirement) => {
       const { txns, writers } = analysis;
       const core = forcedCycle(analysis, requirement, Infinity, new Budget());
@@ -193,13 +193,13 @@ test('the transactions of a forced cycle have no order on their own', () => {
   });
 });
 
-test('with repeated values the result is unknown or agrees with brute force', () => {
+test('with repeated values the result is unknown or agrees with brute force', async () => {
   const withRepeatedValues = (rows: readonly SimulatedTransaction[]): SimulatedTransaction[] =>
     rows.map((row) => ({
       ...row,
       ops: row.ops.map(([f, key, value]) => [f, key, typeof value === 'number' ? (value * 7) % 3 : value]),
     }));
-  fc.assert(
+  await fc.assert(
     fc.property(seeds, (seed) => {
       const wrong = disagreements(withRepeatedValues(randomHistory(seed))) as { readonly result: string }[];
       expect(wrong.filter(({ result }) => result !== 'unknown')).toEqual([]);
@@ -208,9 +208,9 @@ test('with repeated values the result is unknown or agrees with brute force', ()
   );
 });
 
-test('with repeated values the requested level is decided like by brute force, and violations are proved', () => {
+test('with repeated values the requested level is decided like by brute force, and violations are proved', async () => {
   const found = { true: 0, false: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(seeds, isolations, fc.constantFrom(0, 0.1), (seed, isolation, corrupted) => {
       const rows = simulatedTransactions({
         kind: 'register',
@@ -280,8 +280,8 @@ test('two writes of the same value are two versions, and neither is taken for th
   expect(checkRwRegister(txns).levels['strict serializable']).not.toBe('refuted');
 });
 
-test('the result agrees with brute force on small histories of simulated stores', () => {
-  fc.assert(
+test('the result agrees with brute force on small histories of simulated stores', async () => {
+  await fc.assert(
     fc.property(seeds, isolations, fc.constantFrom(0, 0.1), (seed, isolation, corrupted) => {
       const rows = simulatedTransactions({
         kind: 'register',
@@ -301,8 +301,8 @@ test('the result agrees with brute force on small histories of simulated stores'
   );
 });
 
-test('a correct store is never refuted, and levels stronger than a refuted one are refuted', () => {
-  fc.assert(
+test('a correct store is never refuted, and levels stronger than a refuted one are refuted', async () => {
+  await fc.assert(
     fc.property(seeds, fc.boolean(), (seed, readBeforeWrite) => {
       const load = {
         kind: 'register',
@@ -329,8 +329,8 @@ test('a correct store is never refuted, and levels stronger than a refuted one a
   );
 });
 
-test('the transactions of a counterexample are refuted on their own', () => {
-  fc.assert(
+test('the transactions of a counterexample are refuted on their own', async () => {
+  await fc.assert(
     fc.property(seeds, fc.constantFrom('snapshot', 'read committed' as const), (seed, isolation) => {
       const rows = simulatedTransactions({
         kind: 'register',
@@ -372,9 +372,9 @@ describe.skipIf(recordedAt === undefined)(
   },
 );
 
-test('an anomaly that is shown is forbidden by the requested level, and proves the violation', () => {
+test('an anomaly that is shown is forbidden by the requested level, and proves the violation', async () => {
   const seen = new Set<string>();
-  fc.assert(
+  await fc.assert(
     fc.property(seeds, fc.boolean(), (seed, simulated) => {
       const rows = simulated
         ? simulatedTransactions({

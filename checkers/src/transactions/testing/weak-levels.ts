@@ -28,9 +28,9 @@ export function weakLevelsConformance(
     ['cursor stability', 'lost updates'],
     ['monotonic atomic view', 'non-monotonic reads'],
     ['read atomic', 'fractured reads'],
-  ] as const)('%s agrees with brute force on small histories', (level, forbidden) => {
+  ] as const)('%s agrees with brute force on small histories', async (level, forbidden) => {
     const seen = new Set<unknown>();
-    fc.assert(
+    await fc.assert(
       fc.property(load, (options) => {
         const txns = simulate({ ...fixed, ...options });
         const { valid, reason } = check(txns, level);

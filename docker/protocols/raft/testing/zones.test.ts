@@ -16,7 +16,7 @@ function bruteForce(remaining: readonly RegisterOperation[], value: number | nul
   });
 }
 
-test('the zone algorithm and the exhaustive search agree', () => {
+test('the zone algorithm and the exhaustive search agree', async () => {
   const randomOperations = array(
     record({
       f: constantFrom('read' as const, 'write' as const),
@@ -28,7 +28,7 @@ test('the zone algorithm and the exhaustive search agree', () => {
     { maxLength: 7 },
   );
   const verdicts = new Set<boolean>();
-  assert(
+  await assert(
     property(randomOperations, (generated) => {
       const writes = generated.filter(({ f }) => f === 'write').length;
       let written = 0;

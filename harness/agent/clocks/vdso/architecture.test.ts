@@ -13,8 +13,8 @@ function imageWith(hex: string, at: number): Buffer {
 const address = fc.integer({ min: 8, max: 500 }).map((n) => n * 16);
 
 describe('x64', () => {
-  test('a detour replaces the beginning of a function by a jump to the target', () => {
-    fc.assert(
+  test('a detour replaces the beginning of a function by a jump to the target', async () => {
+    await fc.assert(
       fc.property(address, address, (from, to) => {
         const { at, bytes } = x64.detour(imageWith('55 4889e5', from), from, to);
         expect([at, bytes[0], at + 5 + bytes.readInt32LE(1)]).toEqual([from, 0xe9, to]);
@@ -46,8 +46,8 @@ describe('x64', () => {
     if (bytes) expect(6000 + length + 5 + bytes.readInt32LE(length + 1)).toBe(at + length);
   });
 
-  test('a relocated RIP-relative address stays the same', () => {
-    fc.assert(
+  test('a relocated RIP-relative address stays the same', async () => {
+    await fc.assert(
       fc.property(address, address, fc.integer({ min: -30_000, max: 30_000 }), (from, to, distance) => {
         const lea = Buffer.from('4c8d1500000000', 'hex');
         lea.writeInt32LE(distance, 3);
@@ -72,8 +72,8 @@ describe('arm64', () => {
   const paciasp = 0xd503233f;
   const btiC = 0xd503245f;
 
-  test('a detour replaces the beginning of a function by a branch to the target', () => {
-    fc.assert(
+  test('a detour replaces the beginning of a function by a branch to the target', async () => {
+    await fc.assert(
       fc.property(address, address, (from, to) => {
         const { at, bytes } = arm64.detour(imageWith(word(cmp), from), from, to);
         expect([at, bytes.length, branchTarget(at, bytes.readUInt32LE(0))]).toEqual([from, 4, to]);

@@ -18,8 +18,8 @@ const imageShape = fc.record({
   base: fc.constantFrom(0n, 0xffffffff700000n),
 });
 
-test('finds every function, and no used byte in the spare space', () => {
-  fc.assert(
+test('finds every function, and no used byte in the spare space', async () => {
+  await fc.assert(
     fc.property(imageShape, (shape) => {
       const { bytes, at, loaded, end } = imageOf(shape);
       const vdso = parseVdso(bytes);
@@ -35,8 +35,8 @@ test('finds every function, and no used byte in the spare space', () => {
   );
 });
 
-test('an image without section headers has the same functions, and more spare space', () => {
-  fc.assert(
+test('an image without section headers has the same functions, and more spare space', async () => {
+  await fc.assert(
     fc.property(imageShape, (shape) => {
       const { bytes } = imageOf(shape);
       const before = parseVdso(bytes);
@@ -48,12 +48,12 @@ test('an image without section headers has the same functions, and more spare sp
   );
 });
 
-test('a damaged image is parsed or rejected, without an endless loop', () => {
+test('a damaged image is parsed or rejected, without an endless loop', async () => {
   const damage = fc.array(fc.tuple(fc.nat({ max: 600 }), fc.nat({ max: 255 })), {
     minLength: 1,
     maxLength: 12,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(imageShape, damage, fc.nat({ max: 8192 }), (shape, bytes, length) => {
       const image = imageOf(shape).bytes.subarray(0, length);
       for (const [at, value] of bytes) if (at < image.length) image[at] = value;
@@ -63,8 +63,8 @@ test('a damaged image is parsed or rejected, without an endless loop', () => {
   );
 });
 
-test('rejects bytes that are not an ELF image', () => {
-  fc.assert(
+test('rejects bytes that are not an ELF image', async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 4096 }), (bytes) => {
       expect(() => parseVdso(Buffer.from(bytes))).toThrow(NotAVdso);
     }),

@@ -40,6 +40,6 @@ describe.skipIf(unless !== '')(`the shaper’s parsers${unless}`, () => {
       expect(reset).toBeGreaterThan(parsed / 20);
     };
     // The program derives all of its inputs from one seed.
-    await fc.assert(fc.asyncProperty(fc.noBias(fc.nat()), survives), { numRuns: 1, endOnFailure: true });
+    await fc.assert(fc.property(fc.noBias(fc.nat()), survives), { numRuns: 1, endOnFailure: true });
   });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { firstHostIn, ipv6SubnetOf, overlap, subnetsFor } from './subnet.ts';
 
@@ -6,8 +6,8 @@ const subnet = fc
   .tuple(fc.nat(255), fc.nat(255), fc.nat(255), fc.nat(255), fc.integer({ min: 1, max: 32 }))
   .map(([a, b, c, d, length]) => `${a}.${b}.${c}.${d}/${length}`);
 
-test('the offered subnets do not overlap those in use', () => {
-  fc.assert(
+test('the offered subnets do not overlap those in use', async () => {
+  await fc.assert(
     fc.property(fc.string(), fc.array(subnet, { maxLength: 5 }), (run, taken) => {
       for (const offered of subnetsFor(run, taken))
         for (const other of taken) expect(overlap(offered, other)).toBe(false);

@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { quote } from './quote.ts';
 
@@ -11,12 +11,12 @@ const word = fc.string({
   ),
 });
 
-test('a shell passes on quoted words unchanged', () => {
+test('a shell passes on quoted words unchanged', async () => {
   const words = fc.array(
     word.filter((text) => !text.includes('\0')),
     { minLength: 1, maxLength: 100, size: 'max' },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(words, (sent) => {
       const received = execFileSync('sh', ['-c', quote(['printf', '%s\\0', ...sent])], { encoding: 'utf8' });
       expect(received.split('\0').slice(0, -1)).toEqual(sent);

@@ -2,8 +2,8 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { piecewiseAxis } from './piecewise-axis.ts';
 
-test('later times are further right, and every demand is met', () => {
-  fc.assert(
+test('later times are further right, and every demand is met', async () => {
+  await fc.assert(
     fc.property(
       fc.uniqueArray(fc.integer({ min: 0, max: 1_000_000 }), { minLength: 2, maxLength: 12 }),
       fc.array(fc.tuple(fc.nat(11), fc.nat(11), fc.integer({ min: 1, max: 90 })), { maxLength: 8 }),

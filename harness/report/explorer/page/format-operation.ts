@@ -35,7 +35,7 @@ export function nodeOf(run: LoadedRun, row: number): string {
   return run.manifest.nodes[run.node[row] as number] ?? '';
 }
 
-export function valueOf(run: LoadedRun, code: number): string {
+function valueOf(run: LoadedRun, code: number): string {
   if (code === NOTHING) return '';
   return code < WORD ? String(code) : (run.manifest.words[code - WORD] ?? '');
 }

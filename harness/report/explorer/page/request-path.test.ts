@@ -37,13 +37,13 @@ test('a path has the batch that the response waited for and late replies, and no
   expect(pathIn(links, 0, 8)).toEqual([0, 1, 3, 5, 7, 8]);
 });
 
-test('a path equals the fixed points of its three rules', () => {
+test('a path equals the fixed points of its three rules', async () => {
   const link = fc.record({
     client: fc.integer({ min: -3, max: 1 }),
     cause: fc.nat(),
     replyTo: fc.option(fc.nat()),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.array(link, { maxLength: 25, size: 'max' }),
       fc.nat(5),

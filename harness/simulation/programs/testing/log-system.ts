@@ -35,13 +35,8 @@ export default defineSystem({
     env: { BUG: ignores(bug) ? 'ignores-additions' : bug, START: String(++starts) },
   }),
   async ready(node, { signal }) {
-    // We avoid `using` here, because Node 22 does not support it.
-    const http = new HttpClient();
-    try {
-      await http.request({ address: node.address('http'), path: '/', signal });
-    } finally {
-      await http[Symbol.asyncDispose]();
-    }
+    await using http = new HttpClient();
+    await http.request({ address: node.address('http'), path: '/', signal });
   },
   version: async (node) => `${await node.state()} at ${node.member?.host}`,
   clients: [

@@ -73,9 +73,6 @@ export function watchForReuse(): void {
     if (id === 'diagnostics_channel')
       for (const method of ['subscribe', 'bindStore'])
         observe(exports.Channel.prototype, method, (channel) => snapshot.add(channel));
-    // Node 22 keeps a list of all enabled AsyncLocalStorage instances, so track them in order to disable them later.
-    if (id === 'async_hooks' && exports.AsyncLocalStorage.prototype._enable)
-      observe(exports.AsyncLocalStorage.prototype, '_enable', (storage) => storages.add(storage));
     if (!id.startsWith('internal/')) snapshot.add(exports);
   };
   const modules: Internal[] = [...realm.BuiltinModule.map.values()].filter((module) => module.loaded);
@@ -92,7 +89,6 @@ export function watchForReuse(): void {
   snapshot.add(process);
 }
 
-const storages = new Set<Internal>();
 const { Module } = builtin('internal/modules/cjs/loader');
 /** The initial source map settings, which must be restored because tsx turns source maps on. */
 const sourceMaps = Module.getSourceMapsSupport();
@@ -173,8 +169,6 @@ export function reset(): boolean {
   const isObserved = internalBinding('performance').observerCounts.some(Boolean);
   if (!isReusable || isObserved || memoryUsage().heapUsed > MAX_HEAP_BYTES) return false;
   if (!dropTimers() || !snapshot.restore() || !areUnchanged.every((holds) => holds())) return false;
-  for (const storage of storages) storage.disable();
-  storages.clear();
   for (const hook of builtin('internal/async_hooks').getHookArrays()[0].slice()) hook.disable();
   forgetModules();
   Module.setSourceMapsSupport(sourceMaps.enabled, sourceMaps);

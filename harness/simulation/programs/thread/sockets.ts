@@ -215,7 +215,7 @@ class TCP {
   }
 
   /**
-   * Writes bytes to the socket. Since Node 26, `request` is null, and a write that cannot complete immediately must
+   * Writes bytes to the socket. If `request` is null, a write that cannot complete immediately must
    * return a new request object.
    */
   write(request: Internal, bytes: Uint8Array, isCopy = false): unknown {

@@ -23,13 +23,13 @@ for (const target of ['x64', 'arm64'] as const) {
   const native = process.arch === target || target === 'arm64';
 
   describe.skipIf(missing !== undefined || !native)(`the stub for ${target}${unless}`, () => {
-    test('shows the time that the segments define, on every clock', () => {
+    test('shows the time that the segments define, on every clock', async () => {
       const drive = buildDriver(target);
-      fc.assert(
+      await fc.assert(
         fc.property(fc.array(request, { minLength: 200, maxLength: 800 }), (requests) => {
           expect(drive(requests)).toEqual(requests.map(expected));
         }),
-        { numRuns: 5, interruptAfterTimeLimit: 20_000 },
+        { numRuns: 5, plugins: [fc.interruptAfterTimeLimit(20_000)] },
       );
     });
   });
