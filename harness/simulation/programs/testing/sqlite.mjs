@@ -20,7 +20,7 @@ const db = new DatabaseSync('db');
 const get = (sql, ...values) => db.prepare(sql).get(...values);
 db.exec('create table t(k integer primary key, v unique); create table child(k references t)');
 const insert = db.prepare('insert into t(v) values (?)');
-for (const value of [1, 0.5, 2n ** 40n, 'é\u{1F600}', '', null, Uint8Array.of(0, 255), new Uint8Array()])
+for (const value of [1, 0.5, 2n ** 40n, 'é\u{1F600}', '', null, new Uint8Array(), Uint8Array.of(0, 255)])
   show(() => insert.run(value));
 const all = db.prepare('select k, v, typeof(v) as type from t');
 show(() => [all.all(), all.get(), all.columns(), all.sourceSQL, all instanceof StatementSync]);

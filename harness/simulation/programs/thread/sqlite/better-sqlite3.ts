@@ -1,7 +1,7 @@
 /** Simulates the native add-on of the better-sqlite3 package. The package's JavaScript code runs unchanged. */
 import { builtin, type Internal } from '../internals.ts';
 import { refuse } from '../kernel.ts';
-import { connectionOf, DatabaseSync } from './database.ts';
+import { connectionOf, Database as NodeDatabase } from './database.ts';
 import { defineAggregate, defineFunction } from './functions.ts';
 import { library, ROW } from './library.ts';
 import { columnsOf, type SqliteConnection } from './statement.ts';
@@ -41,7 +41,7 @@ const isPlain = (value: unknown): value is Record<string, unknown> =>
 
 /** The state that a database shares with its statements. */
 interface State {
-  readonly database: DatabaseSync;
+  readonly database: NodeDatabase;
   readonly log: ((sql: string) => void) | null;
   hasSafeIntegers: boolean;
   isUnsafe: boolean;
@@ -279,9 +279,9 @@ class Database {
     [this.name, this.memory, this.readonly] = [name, isAnonymous, readOnly];
     const database = translated(() => {
       if (!mustExist || isAnonymous || builtin('fs').existsSync(path))
-        return new DatabaseSync(path, { readOnly: readOnly && !bytes, timeout });
+        return new NodeDatabase(path, { readOnly: readOnly && !bytes, timeout });
       library().check(CANNOT_OPEN);
-    }) as DatabaseSync;
+    }) as NodeDatabase;
     if (bytes) database.deserialize(bytes);
     database.enableDefensive(true);
     this.#state = {

@@ -11,7 +11,7 @@ import { defineAggregate, defineFunction } from './functions.ts';
 import { expectType, invalidState, library, OK } from './library.ts';
 import { checkArguments, keepNative, traits } from './native.ts';
 import { applyChangeset, SqliteSession } from './sessions.ts';
-import { StatementSync, tagStore, type SqliteConnection, type StatementSettings } from './statement.ts';
+import { Statement, tagStore, type SqliteConnection, type StatementSettings } from './statement.ts';
 
 const [READ_ONLY, READ_WRITE_CREATE, URI] = [1, 6, 0x40];
 const CONFIG = { foreignKeys: 1002, defensive: 1010, quotesInQueries: 1013, quotesInSchema: 1014 };
@@ -47,9 +47,9 @@ const settingsOf = (
     options.allowUnknownNamedParameters ?? defaults?.allowUnknownNamedParameters ?? false,
 });
 
-export let connectionOf: (database: DatabaseSync) => SqliteConnection;
+export let connectionOf: (database: Database) => SqliteConnection;
 
-export class DatabaseSync {
+export class Database {
   readonly #sqlite = library();
   readonly #path: string;
   readonly #options: Internal;
@@ -64,7 +64,7 @@ export class DatabaseSync {
     this.#path = path instanceof URL ? (path.search ? path.href : fileURLToPath(path)) : textOf(path);
     this.#options = options;
     define(this, Symbol.for('sqlite-type'), 'node:sqlite');
-    if (options.open ?? true) DatabaseSync.prototype.open.call(this);
+    if (options.open ?? true) Database.prototype.open.call(this);
   }
 
   get isOpen(): boolean {
@@ -136,10 +136,10 @@ export class DatabaseSync {
     this.#exec(sql);
   }
 
-  prepare(sql: string, options: Partial<StatementSettings> = {}): StatementSync {
+  prepare(sql: string, options: Partial<StatementSettings> = {}): Statement {
     const connection = this.#open();
     expectType('string', 'sql', sql);
-    return new StatementSync(connection, sql, settingsOf(options, settingsOf(this.#options)));
+    return new Statement(connection, sql, settingsOf(options, settingsOf(this.#options)));
   }
 
   createTagStore(capacity = 1000): object {
@@ -235,8 +235,14 @@ export class DatabaseSync {
 
 export const sqlite: Replacements = {
   sqlite(native) {
-    keepNative(native);
-    const classes: Record<string, Internal> = { DatabaseSync, StatementSync, Session: SqliteSession };
+    // In the first releases of Node 26, the classes are called `DatabaseSync` and `StatementSync`.
+    const suffix = 'Database' in native ? '' : 'Sync';
+    keepNative(native[`Database${suffix}`]);
+    const classes: Record<string, Internal> = {
+      [`Database${suffix}`]: Database,
+      [`Statement${suffix}`]: Statement,
+      Session: SqliteSession,
+    };
     for (const [name, { prototype }] of Object.entries(classes))
       for (const method of Object.getOwnPropertyNames(native[name]?.prototype ?? {}))
         if (!(method in prototype)) define(prototype, method, refusing(`sqlite.${name}.${method}`));

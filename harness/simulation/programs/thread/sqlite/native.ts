@@ -6,10 +6,10 @@ import { internalBinding, type Internal } from '../internals.ts';
 
 let NativeDatabase: Internal;
 
-/** Saves Node's real `DatabaseSync` class. This must be called before the binding is replaced. */
-export const keepNative = (binding: Internal): void => void (NativeDatabase = binding.DatabaseSync);
+/** Saves Node's real `Database` class. This must be called before the binding is replaced. */
+export const keepNative = (database: Internal): void => void (NativeDatabase = database);
 
-/** Validates the arguments by throwing whatever the real `DatabaseSync` constructor would throw for them. */
+/** Validates the arguments by throwing whatever the real `Database` constructor would throw for them. */
 export function checkArguments(path: unknown, options: unknown): void {
   internalBinding('sqlite');
   void new NativeDatabase(
@@ -23,7 +23,7 @@ interface Traits {
   readonly bindsBooleans: boolean;
   readonly bindsUndefined: boolean;
   /**
-   * Whether `StatementSync.get` reports a failed commit. If so, it throws even though the statement has already
+   * Whether `Statement.get` reports a failed commit. If so, it throws even though the statement has already
    * produced a row.
    */
   readonly reportsCommits: boolean;

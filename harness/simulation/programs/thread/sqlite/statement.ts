@@ -1,4 +1,4 @@
-/** Simulates the classes `StatementSync` and `SQLTagStore` of `node:sqlite`. */
+/** Simulates the classes `Statement` and `SQLTagStore` of `node:sqlite`. */
 import type { Internal } from '../internals.ts';
 import { errorOf, expectType, invalidState, library, ROW } from './library.ts';
 import { traits } from './native.ts';
@@ -40,7 +40,7 @@ export function columnsOf(statement: number): Internal[] {
   );
 }
 
-export class StatementSync {
+export class Statement {
   readonly #sqlite = library();
   readonly #db: number;
   readonly #settings: StatementSettings;
@@ -227,8 +227,8 @@ export class StatementSync {
  * Creates an `SQLTagStore`, whose methods are used as template literal tags. It caches the `capacity` most recently
  * used statements.
  */
-export function tagStore(db: { prepare(sql: string): StatementSync }, capacity: number): object {
-  const statements = new Map<string, StatementSync>();
+export function tagStore(db: { prepare(sql: string): Statement }, capacity: number): object {
+  const statements = new Map<string, Statement>();
   const tagged =
     (method: 'run' | 'get' | 'all' | 'iterate') =>
     (parts: readonly string[], ...values: unknown[]): unknown => {

@@ -154,6 +154,8 @@ export function systemCalls(memory: Memory, allocate: (length: number) => number
     ),
     __syscall_unlinkat: linux((_folder: number, path: number) => fs.unlink(memory.text(path))),
     __syscall_fchmod: linux((fd: number, mode: number) => fs.fchmod(fd, mode)),
+    // SQLite asks for its user only to decide whether to change the owner of a journal, which has no effect here.
+    __syscall_geteuid32: () => 0,
     __syscall_fchown32: () => 0,
   };
 }
