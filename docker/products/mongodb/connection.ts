@@ -104,7 +104,7 @@ async function connectTo(
   options: MongoClientOptions,
 ): Promise<MongoClient> {
   const { account } = settings;
-  // The cast is safe because the parts of the library that we use are the same in versions 6 and 7.
+  // The cast is safe because the parts of the library that we use are the same in versions 6 and 8.
   const library = isVersion42(settings)
     ? ((await import('mongodb6')) as unknown as { MongoClient: typeof MongoClient })
     : await import('mongodb');

@@ -62,7 +62,7 @@ export const options = {
 } satisfies Record<string, SystemOption>;
 
 export const packages = (settings: Settings): readonly string[] => [
-  isVersion42(settings) ? 'mongodb6@npm:mongodb@6' : 'mongodb@7',
+  isVersion42(settings) ? 'mongodb6@npm:mongodb@6' : 'mongodb@8',
 ];
 
 export const version = async (node: Node, context: SystemContext): Promise<string> =>

@@ -65,9 +65,9 @@ export async function prepareCollection(node: Node, context: SystemContext, work
     const db = client.db(DATABASE);
     // The index is sparse because the filler documents lack its field.
     if (settings.options['key-field'] === 'key')
-      await db.collection(name).createIndex({ key: 1 }, { ...MAJORITY, unique: true, sparse: true });
+      await db.collection(name, MAJORITY).createIndex({ key: 1 }, { unique: true, sparse: true });
     for (const [form, keys] of Object.entries(INDEXES))
-      if (settings.forms?.includes(form)) await db.collection(name).createIndex(keys, MAJORITY as Document);
+      if (settings.forms?.includes(form)) await db.collection(name, MAJORITY).createIndex(keys);
     for (let slice = 0; slice < slicesOf(settings); slice++) {
       await db.collection<Stored>(name).insertMany(documentsOf(slice, 0));
       await db
