@@ -11,14 +11,14 @@ export const known: readonly KnownProblem[] = [
     reason:
       'If one merge deletes a value and brings a concurrent one, the document keeps the deleted value, or joins both strings.',
     issue: 'findings/automerge-deleted-value.sh',
-    when: { versions: ['3'] },
+    when: { versions: ['3.5'] },
   },
   {
     signature: evenWithoutFaults('map/convergence/resurrected', 'map/convergence/lost'),
     reason:
       'If one merge deletes a number and brings a concurrent one, the document keeps the number that it showed before.',
     issue: 'findings/automerge-deleted-value.sh',
-    when: { versions: ['3'], options: { values: ['numbers'] } },
+    when: { versions: ['3.5'], options: { values: ['numbers'] } },
   },
   {
     signature: evenWithoutFaults('watch/watches/wrong copy', 'watch/watches/event without cause'),
