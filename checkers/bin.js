@@ -1,5 +1,12 @@
 #!/usr/bin/env node
-import { main } from 'knossos-js/cli';
+const { node } = process.versions;
+if (Number.parseInt(node) < 26) {
+  console.error(`knossos-js: Node 26 or newer is required, but this is ${node}. Install it from nodejs.org.`);
+  process.exit(64);
+}
+
+// The import is dynamic, because an older Node could not even parse the module.
+const { main } = await import('knossos-js/cli');
 
 process.exitCode = await main(process.argv.slice(2), {
   out: (text) => process.stdout.write(text),

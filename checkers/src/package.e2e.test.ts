@@ -48,10 +48,18 @@ const verdict = await check(events, linearizable(register));
 console.log(verdict.valid, verify(verdict, events) ?? 'proved');
 `;
 
-test('the package works in an empty project, with this Node version and the installed one', () => {
+test('the package works in an empty project', () => {
   writeFileSync(join(project, 'program.js'), PROGRAM);
-  const nodes = new Set([process.execPath, run('which', ['-a', 'node']).trim().split('\n').at(-1) as string]);
-  for (const node of nodes) expect([node, run(node, ['program.js'])]).toEqual([node, 'false proved\n']);
+  expect(run(process.execPath, ['program.js'])).toBe('false proved\n');
+});
+
+test('its command refuses an older version of Node in one sentence', () => {
+  const older = 'data:text/javascript,Object.defineProperty(process.versions, "node", { value: "24.21.0" })';
+  const argv = ['--import', older, 'node_modules/knossos-js/bin.js', '--help'];
+  expect(spawnSync(process.execPath, argv, { cwd: project, env, encoding: 'utf8' })).toMatchObject({
+    status: 64,
+    stderr: 'knossos-js: Node 26 or newer is required, but this is 24.21.0. Install it from nodejs.org.\n',
+  });
 });
 
 test('its command checks a file', () => {
