@@ -102,6 +102,10 @@ async function inContainer(results: string, isIsolated: boolean): Promise<Place>
   const mounts = [
     ...sharesFor(results),
     `${socket}:/run/docker.sock`,
+    // The build of Node from nodejs.org needs this library, which the image lacks.
+    ...((await execa('ldd', [process.execPath])).stdout.match(/\/\S*libatomic\S*/g) ?? []).map(
+      (library) => `${realpathSync(library)}:/usr/lib/libatomic.so.1:ro`,
+    ),
     `${realpathSync(compose)}:/usr/bin/docker-compose`,
   ];
   const options = `--rm --interactive --workdir /labrys --env PATH=${PATH} --network ${isIsolated ? 'none' : 'bridge'}`;

@@ -16,7 +16,7 @@ mirror() { apt-get indextargets --format '$(REPO_URI)' 'Created-By: Packages' | 
 
 install() {
   [ ! -e "$state/installed" ] || return 0
-  local packages=(systemd systemd-sysv dbus-user-session libpam-systemd ca-certificates iproute2 iptables nftables procps
+  local packages=(libatomic1 systemd systemd-sysv dbus-user-session libpam-systemd ca-certificates iproute2 iptables nftables procps
     kmod docker.io docker-cli docker-buildx docker-compose rootlesskit slirp4netns uidmap podman crun netavark
     aardvark-dns passt catatonit)
   rm -rf --one-file-system "$root"
