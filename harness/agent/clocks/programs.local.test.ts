@@ -1,4 +1,7 @@
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { correctClock, type Skew } from '../../runtime.ts';
 import { seeded } from '../../random.ts';
 import { unlessInside } from '../../provision/local/testing/test-environment.ts';
@@ -145,3 +148,25 @@ async function expectAhead(
     before.errorMs + now.errorMs,
   );
 }
+
+test.skipIf(unlessInside.reason !== '')(
+  `a child that is forked while its parent is being skewed can be skewed too${unlessInside.reason}`,
+  async () => {
+    const forks =
+      '$| = 1; print "\\n"; for (1 .. 300) { fork or last; select undef, undef, undef, 0.0002 } sleep 600';
+    const parent = spawn('perl', ['-e', forks], { detached: true });
+    const pid = parent.pid as number;
+    onTestFinished(() => void process.kill(-pid, 'SIGKILL'));
+    await once(parent.stdout, 'data');
+    const pids = [pid];
+    await using clocks = new ProcessClocks(
+      helper.agent,
+      async () => pids,
+      () => {},
+    );
+    await clocks.set('wall', { offsetMs: 90_000 });
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').split(' ').filter(Boolean);
+    pids.push(...children.map(Number));
+    await expect(clocks.set('wall', { offsetMs: 30_000 })).resolves.toBeUndefined();
+  },
+);

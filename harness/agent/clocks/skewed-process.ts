@@ -95,9 +95,8 @@ export class SkewedProcess {
    */
   async hook(): Promise<void> {
     if (this.#hooked) return;
-    if (!this.#stubWritten) await this.#writeStub();
-    await this.#patchCode(this.#detours());
-    this.#hooked = true;
+    await this.#patchCode([...(this.#stubWritten ? [] : this.#stubCode()), ...this.#detours()]);
+    this.#stubWritten = this.#hooked = true;
   }
 
   /**
@@ -165,7 +164,10 @@ export class SkewedProcess {
     }));
   }
 
-  /** Overwrites code that threads may be executing, and halts the process while doing so. */
+  /**
+   * Makes changes to the vDSO while the process is halted. A thread could otherwise execute half-written code, or fork a
+   * child that keeps only some of the changes.
+   */
   async #patchCode(changes: readonly Pick<Detour, 'at' | 'bytes'>[]): Promise<void> {
     const resume = await this.#memory.halt(
       changes.map(({ at, bytes }) => ({ at: this.#base + at, length: bytes.length })),
@@ -177,11 +179,8 @@ export class SkewedProcess {
     }
   }
 
-  /**
-   * Writes the stub, which is the code that skews the time, into the unused space of the vDSO. No function jumps to the
-   * stub yet, so no thread can be executing it.
-   */
-  async #writeStub(): Promise<void> {
+  /** Returns the changes that put the stub, which is the code that skews the time, into the unused space of the vDSO. */
+  #stubCode(): readonly Pick<Detour, 'at' | 'bytes'>[] {
     const { stub, offsets } = this.#architecture;
     const bytes = Buffer.alloc(offsets.configuration + layout.length);
     stub.copy(bytes);
@@ -192,10 +191,9 @@ export class SkewedProcess {
     this.#hooks.forEach(({ from }, i) => {
       this.#image.copy(bytes, offsets.saved + i * SAVED, from, from + SAVED);
     });
-    if (this.#stubArea.at < this.#vdso.spare.at)
-      await this.#memory.write(this.#base, withoutSectionHeaders(this.#image));
-    await this.#memory.write(this.#base + this.#stubArea.at, bytes);
-    this.#stubWritten = true;
+    const coversHeaders = this.#stubArea.at < this.#vdso.spare.at;
+    const header = coversHeaders ? [{ at: 0, bytes: withoutSectionHeaders(this.#image) }] : [];
+    return [...header, { at: this.#stubArea.at, bytes }];
   }
 
   /** Returns the offset of a clock's configuration from the start of the vDSO mapping. */
