@@ -13,8 +13,11 @@ import { phrase, explained } from '../../phrase.ts';
 const MAX_NAMED = 4;
 
 interface EvidenceOptions {
-  /** Returns whether the given operations violate the staleness limits on their own. */
-  readonly isBroken: (rows: readonly number[]) => boolean;
+  /**
+   * Returns whether the given operations violate the staleness limits on their own. If `behind` is given, one of the
+   * reads must also have missed that many versions.
+   */
+  readonly isBroken: (rows: readonly number[], behind?: number) => boolean;
   readonly outOfTime: () => boolean;
 }
 
@@ -88,6 +91,8 @@ export class Evidence {
         ...shown.flatMap((v) => this.#proofOfPresence(v)),
         ...(version < 0 ? [] : this.#proofOfPresence(version)),
       ]),
+      // Fewer operations may still have no valid order, without showing that this read is stale.
+      relevant > 1 ? relevant : undefined,
     );
     const read = steps.history.operation(row);
     const suffix = version >= 0 && writer[version] === INITIAL ? ', the initial value' : '';
@@ -197,9 +202,14 @@ export class Evidence {
     return [...closed].toSorted((a, b) => a - b);
   }
 
-  #shrink(rows: readonly number[]): readonly number[] {
+  #shrink(rows: readonly number[], behind?: number): readonly number[] {
     const { isBroken, outOfTime } = this.#options;
-    return shrink(rows, (part) => this.#closed(part), isBroken, outOfTime)[0];
+    return shrink(
+      rows,
+      (part) => this.#closed(part),
+      (part) => isBroken(part, behind),
+      outOfTime,
+    )[0];
   }
 }
 

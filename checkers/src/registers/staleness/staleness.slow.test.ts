@@ -111,6 +111,31 @@ test('Δ is exact if writes overlap and only reads show their order', async () =
   });
 });
 
+test('the evidence for a stale read keeps the read that shows how early its value was present', () => {
+  const events = [
+    [0, 'invoke', 'write', 1],
+    [1, 'invoke', 'write', 2],
+    [2, 'invoke', 'read', null],
+    [3, 'invoke', 'read', null],
+    [3, 'ok', 'read', 1],
+    [2, 'ok', 'read', 2],
+    [4, 'invoke', 'write', 3],
+    [1, 'ok', 'write', 2],
+    [5, 'invoke', 'write', 4],
+    [5, 'ok', 'write', 4],
+    [6, 'invoke', 'read', null],
+    [6, 'ok', 'read', 3],
+    [7, 'invoke', 'read', null],
+    [7, 'ok', 'read', 2],
+  ] as const;
+  const { history } = tabulate(
+    events.map(([process, type, f, value], index) => ({ index, time: index, process, type, f, value })),
+  );
+  expect(checkWithCounterexamples(staleness({ k: 2 }), history).anomalies).toMatchObject([
+    { kind: 'stale read' },
+  ]);
+});
+
 test('verdicts for k = 1, 2 and 3 agree with brute force, or are unknown for 3', async () => {
   const answers = new Map<string, number>();
   await fc.assert(

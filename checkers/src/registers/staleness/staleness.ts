@@ -168,9 +168,10 @@ function anomalies(
 ): Anomaly[] {
   const { versions, tooManyVersions, tooLong } = measurements;
   const evidence = new Evidence(measurements, {
-    isBroken: (rows) => {
+    isBroken: (rows, behind) => {
       const part = measure(select(history, rows), limits, new Budget(context));
-      return part !== undefined && isViolated(part);
+      if (part === undefined || !isViolated(part)) return false;
+      return behind === undefined || part.ages.behind.some((missed) => missed >= behind);
     },
     outOfTime: () => context.now() > context.deadline,
   });
