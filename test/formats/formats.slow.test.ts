@@ -192,10 +192,25 @@ const transactionCase = fc.record({
   names: fc.constantFrom(...KEYS),
 });
 
+/** Returns whether a transaction has read a value whose writer began only after the reader had ended. */
+const readsFuture = (rows: readonly SimulatedTransaction[]): boolean =>
+  rows.some(({ e, ops }) => {
+    const later = rows.filter(({ i }) => i > (e ?? Infinity)).flatMap((row) => row.ops);
+    return ops.some(
+      ([f, key, seen]) =>
+        f === 'r' &&
+        later.some(
+          ([g, other, value]) => g !== 'r' && other === key && [seen].flat().includes(value as number),
+        ),
+    );
+  });
+
 test('transactions on any values are judged as by brute force, in every format', async () => {
   await fc.assert(
     fc.property(transactionCase, async ({ level, values, names, ...load }) => {
       const rows = simulatedTransactions({ ...load, keys: 2, steps: 2, writesPerKey: 4 });
+      // A read from the future is a violation only with timestamps, which most formats lack.
+      fc.pre(!readsFuture(rows));
       const isValid = TRANSACTION_LEVELS[level](fromSimulation(rows));
       const rename = (value: unknown): unknown =>
         Array.isArray(value) ? value.map(rename) : typeof value === 'number' ? values[value - 1] : value;
