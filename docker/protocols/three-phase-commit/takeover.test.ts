@@ -69,3 +69,39 @@ test('a late request of a dead node does not take a transaction away from its su
   });
   expect(state).toMatchObject({ state: 'precommitted' });
 });
+
+test('a restarted node that learns the decision while it collects states does not announce another one', async () => {
+  const make = protocol({ options: {}, bug: undefined }) as unknown as MakeNode<Messages, Messages>;
+  const timeline = new Timeline();
+  const announced = new Set<unknown>();
+  const world = new World({
+    timeline,
+    seed: 1,
+    nodes: ['n1', 'n2', 'n3'],
+    conditions: { jitterMs: 2, syncMs: 1 },
+    make: (host) =>
+      make({
+        ...host,
+        call: (to, name, body, ...rest) => {
+          if (name === 'decide') announced.add((body as { decision: string }).decision);
+          return host.call(to, name, body, ...rest);
+        },
+      }),
+  });
+  const { sleep } = timeOf(timeline);
+  await runSimulation(timeline, async () => {
+    for (const machine of world.machines.values()) machine.start();
+    // All nodes are still waiting when n1 asks for their states, and n2's answer arrives after the commit.
+    world.setShaping([
+      { from: 'n2', to: 'n3', delayMs: 60 },
+      { from: 'n2', to: 'n1', delayMs: 300 },
+    ]);
+    const decision = world.ask('n3', 'transact', 'x', [7, null]);
+    await sleep(20);
+    world.machine('n1').kill();
+    world.machine('n1').start();
+    await decision;
+    await sleep(1000);
+  });
+  expect([...announced]).toEqual(['commit']);
+});

@@ -42,7 +42,10 @@ export class Termination {
   async #decide(id: Key): Promise<Decision | undefined> {
     if (this.#bug === 'own-state-decides') return this.#log.state(id) === 'precommitted' ? 'commit' : 'abort';
     const { states, complete } = await this.#nodes.states(id, !this.#log.transactionState(id).recovering);
-    const decided = states.find(({ state }) => state === 'commit' || state === 'abort');
+    // This node may have learned the decision while it waited, in which case the states are out of date.
+    const decided = [this.#log.transactionState(id), ...states].find(
+      ({ state }) => state === 'commit' || state === 'abort',
+    );
     if (decided) return decided.state as Decision;
     const relevant = this.#relevantStates(id, states, complete);
     if (relevant.length === 0) return undefined;
