@@ -160,8 +160,9 @@ test('registers of any values are judged as by brute force, in every format', as
         // we specify it.
         if (String(answer(output)).includes('for the guessed model'))
           output = await check(text, ...format.options, ...(isOwn ? [] : options), '--model', 'cas-register');
-        // A value that nobody wrote is not held against the system if no written value has its form.
-        if (isInvented && String(answer(output)).includes('same form as the written values')) continue;
+        // A value that nobody wrote is not held against the system if it is a status, or no written value has its form.
+        if (isInvented && /same form as the written values|instead of a status/.test(String(answer(output))))
+          continue;
         expect([format.name, answer(output)], text).toEqual([format.name, expected]);
       }
     }),
@@ -229,8 +230,9 @@ test('transactions on any values are judged as by brute force, in every format',
         { name: 'transactions', text: neutral, options: [] },
       ]) {
         const output = await check(text, ...options, '--model', level);
-        // We remove the position from error messages, because it differs between formats.
-        answers.push(answer({ ...output, err: output.err.replace(/:\d+:\d+:/, ':') }));
+        // We remove the position from error messages, and the advice about an option that only some formats take.
+        const err = output.err.replace(/:\d+:\d+:/, ':').replace(/ \(or set the initial value.*?\)/, '');
+        answers.push(answer({ ...output, err }));
         expect([name, answer(output)], text).not.toEqual([name, isValid ? 1 : 0]);
         expect([name, answers.at(-1)], text).toEqual([name, answers[0]]);
       }
