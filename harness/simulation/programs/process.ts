@@ -260,7 +260,7 @@ export class SimulatedProcess implements SocketOwner {
         throw new EnvironmentError(
           `${this.name} could not be simulated with Node ${process.version}: ${call[1]}`,
           {
-            hint: 'The simulation depends on Node’s internals. Try Node 26, or --runtime local.',
+            hint: 'The simulation depends on Node’s internals. Try Node 26.15, or --runtime local.',
           },
         );
       default:

@@ -213,12 +213,12 @@ export const REASONS = {
   unreviewed: {
     what: `a function of Node ${process.version} that has not been reviewed`,
     why: 'it might reach the real machine',
-    instead: 'Run Labrys with Node 26.',
+    instead: 'Run Labrys with Node 26.15.',
   },
   version: {
     what: `Node ${process.version}`,
     why: 'its bindings cannot be replaced',
-    instead: 'Run Labrys with Node 26.',
+    instead: 'Run Labrys with Node 26.15.',
   },
   nodeAccess: {
     what: 'a method that only real nodes have',
