@@ -148,14 +148,13 @@ function api() {
       return (seen.add(key), seen.add(`cut ${key}`), []);
     if (behavior === 'cannot-resume-interrupted' && seen.has(`cut ${key}`))
       return [500, 'the order is half written'];
-    if (behavior === 'rejects-repeats') {
-      // Only this server knows what it has seen, so the orders of the other one must be looked up.
-      const isRepeat = seen.has(key) || (seen.add(key), (await ask('get', key))[0] === 200);
-      if (isRepeat) return [409, 'this key has been used'];
-    }
+    if (behavior === 'rejects-repeats' && seen.has(key)) return [409, 'this key has been used'];
     if (lockedUntil.get(key) > performance.now()) return [409, 'this order is in progress'];
     if (behavior === 'replays-errors' && seen.has(`failed ${key}`)) return [500, 'the first attempt failed'];
     if (behavior.endsWith('-repeats')) seen.add(key);
+    // Each server remembers only its own requests, so it looks up the other server's orders in the database.
+    if (behavior === 'rejects-repeats' && (await ask('get', key))[0] === 200)
+      return [409, 'this key has been used'];
     if (behavior === 'assumes-delivery') return await ask('insert', key).catch(() => [200, 'sent']);
     if (behavior === 'assumes-failure')
       return await Promise.race([ask('insert', key), sleep(5000, [409, 'the order was canceled'])]);
