@@ -5,7 +5,7 @@ if (Number.parseInt(node) < 26) {
   process.exit(64);
 }
 
-// The import is dynamic, because an older Node could not even parse the module.
+// The import is dynamic, so that the version is checked before the module is loaded.
 const { main } = await import('knossos-js/cli');
 
 process.exitCode = await main(process.argv.slice(2), {

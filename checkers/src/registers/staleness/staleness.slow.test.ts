@@ -111,7 +111,7 @@ test('Δ is exact if writes overlap and only reads show their order', async () =
   });
 });
 
-test('the evidence for a stale read keeps the read that shows how early its value was present', () => {
+test('the evidence for a stale read still shows a stale read after it has been shrunk', () => {
   const events = [
     [0, 'invoke', 'write', 1],
     [1, 'invoke', 'write', 2],
