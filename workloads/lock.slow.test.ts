@@ -150,6 +150,18 @@ test('two holders of one lock both use it before any other process continues', (
 });
 
 const PLAIN: Grant = [null, null];
+const SURVIVED = 'a lock or its fencing token survived a kill, unless the outage was longer than the leases';
+
+/** Returns the evidence of a history with a grant at 0 ms, a kill at 5 ms, and another operation at 10 ms. */
+function survivalOf(grant: Grant, afterwards: readonly [process: number, f: string, value: unknown]) {
+  const events = [[0, 'acquire', grant], afterwards].flatMap(([process, f, value], i) => [
+    { process, f, key: 'x', type: 'invoke', time: 10e6 * i },
+    { process, f, key: 'x', type: 'ok', time: 10e6 * i + 1, value },
+  ]);
+  const { history } = readJsonl<LockOps>(events.map((event) => `${JSON.stringify(event)}\n`).join(''));
+  const evidence = lock.sometimes?.(lock.defaults, { nodes: 1, clients: 2, kills: [[4e6, 6e6, ['n1']]] }, []);
+  return evidence?.[SURVIVED]?.(history);
+}
 
 test.each([
   ['it is refused to another process', PLAIN, [1, 'acquire', false], true],
@@ -159,11 +171,13 @@ test.each([
   ['its release is refused', PLAIN, [0, 'release', false], false],
   ['only the resource is used', PLAIN, [0, 'use', true], false],
 ] as const)('whether a lock has survived a kill if %s', (_, grant, afterwards, expected) => {
-  const events = [[0, 'acquire', grant], afterwards].flatMap(([process, f, value], i) => [
-    { process, f, key: 'x', type: 'invoke', time: 10 * i },
-    { process, f, key: 'x', type: 'ok', time: 10 * i + 1, value },
-  ]);
-  const { history } = readJsonl<LockOps>(events.map((event) => `${JSON.stringify(event)}\n`).join(''));
-  const evidence = lock.sometimes?.(lock.defaults, { nodes: 1, clients: 2, kills: [[4, 6, ['n1']]] }, []);
-  expect(evidence?.['a lock or its fencing token survived a kill']?.(history)).toBe(expected);
+  expect(survivalOf(grant, afterwards)).toBe(expected);
+});
+
+test.each([
+  [5, false],
+  [7, true],
+  ['renewed', true],
+] as const)('whether a lease of %s must survive an outage of 6 ms', (lease, must) => {
+  expect(survivalOf([null, lease], [1, 'acquire', [null, lease]])).toBe(!must);
 });

@@ -168,7 +168,9 @@ const lock: Workload<LockOps, LockOptions> = {
     'a lock was used': (history) =>
       hasOperation(history, ({ f, outcome, output }) => f === 'use' && outcome === 'ok' && output !== 'lost'),
     ...(kills.length > 0 && {
-      'a lock or its fencing token survived a kill': (history) => outlastedKill(history, kills),
+      'a lock or its fencing token survived a kill, unless the outage was longer than the leases': (
+        history,
+      ) => outlastedKill(history, kills) || kills.every((kill) => outlastedLeases(history, kill)),
     }),
     ...(!mayBeLost && {
       'every lock was acquired after all faults were healed': withHint(
@@ -370,6 +372,7 @@ class FinalHolders implements OperationGenerator<LockOps> {
 }
 
 type Op = Operation<LockOps>;
+type Kill = NonNullable<RunSize['kills']>[number];
 
 function hasOperation(history: History<LockOps>, matches: (operation: Op) => boolean): boolean {
   for (const operation of history) if (matches(operation)) return true;
@@ -418,7 +421,7 @@ function acquireOverlappedHold(history: History<LockOps>): boolean {
  * detect that. The fencing tokens may stop increasing after the kill. Or a lock may have been held during the kill, in
  * which case its holder can no longer release it, and other processes can acquire it.
  */
-function outlastedKill(history: History<LockOps>, kills: NonNullable<RunSize['kills']>): boolean {
+function outlastedKill(history: History<LockOps>, kills: readonly Kill[]): boolean {
   /** Maps each lock to the latest acquire that succeeded or may have succeeded. */
   const last = new Map<unknown, Op>();
   return hasOperation(history, (operation) => {
@@ -432,6 +435,25 @@ function outlastedKill(history: History<LockOps>, kills: NonNullable<RunSize['ki
       isHeld && kills.some(([before, after]) => (held?.returnTime ?? Infinity) < before && after < callTime)
     );
   });
+}
+
+/**
+ * Returns whether the service was down for longer than its leases last. Every lock had then expired before the service
+ * answered again, so it had nothing to remember, and no number of such kills could show that a lock survives.
+ */
+function outlastedLeases(history: History<LockOps>, [before, after]: Kill): boolean {
+  let longestLeaseMs: number | undefined;
+  let answeredAt = Infinity;
+  for (const operation of history) {
+    const { f, outcome, output, callTime = NaN, returnTime = NaN } = operation;
+    if (f !== 'acquire' || outcome !== 'ok') continue;
+    if (callTime > after) answeredAt = Math.min(answeredAt, returnTime);
+    else if (output !== false) {
+      const [, lease] = output as Grant;
+      longestLeaseMs = Math.max(longestLeaseMs ?? 0, typeof lease === 'number' ? lease : Infinity);
+    }
+  }
+  return answeredAt < Infinity && before + (longestLeaseMs ?? Infinity) * 1e6 < answeredAt;
 }
 
 /** Returns whether some lock was acquired even though its previous holder had not released it. */
