@@ -85,6 +85,15 @@ export default defineSystem({
     return cli === undefined ? serverVersion : `${cli} (server ${serverVersion})`;
   },
   clients: [setClient],
+  known: [
+    {
+      signature: 'set/set-full/lost',
+      reason:
+        'A power failure can undo the last acknowledged signal, because SQLite’s deletion of its rollback journal is not synced.',
+      issue: 'findings/temporal-unsynced-commit.sh',
+      when: { during: ['lost-names'] },
+    },
+  ],
   // The elements are spread over many sets, because a workflow accepts only 10,000 signals and every read fetches all
   // of them.
   workloads: { set: { workload: 'set', with: { sets: '30' } } },
