@@ -17,6 +17,13 @@ export const known: readonly KnownProblem[] = [
     when: { options: { installation: ['fresh'] }, after: ['lost-names'], message: ['inconsistent_cluster'] },
   },
   {
+    signature: EXITS,
+    reason:
+      'Erlang does not sync a DETS table that it has repaired, so a power failure can destroy the table, and the node then fails to start.',
+    issue: 'findings/dets-repair-without-sync.sh',
+    when: { after: ['power-failure', 'torn-writes', 'lost-names'], message: ['not_a_dets_file'] },
+  },
+  {
     signature: lostWritesIn('queue'),
     reason:
       'A node does not sync the directory of its write-ahead log, so a power failure can lose confirmed messages.',
