@@ -25,6 +25,15 @@ const REPETITIONS = [
   'redelivery/redelivery/delivered after ack',
 ];
 const POWER_FAILURES = ['power-failure', 'torn-writes', 'lost-names'];
+const DESTROYED_STREAM = {
+  reason: 'A stream is synced to disk only every two minutes, so a power failure can destroy it.',
+  issue: 'https://jepsen.io/analyses/nats-2.12.1',
+};
+const LOST_DEFINITION = {
+  options: { sync: ['2m', '10s'] },
+  after: POWER_FAILURES,
+  printed: ['labrys/meta.inf": checksums do not match'],
+};
 const DIVERGENCE = {
   reason:
     'After a change of leader, the replicas of a stream can diverge, and some of them then lack or repeat messages.',
@@ -66,8 +75,7 @@ export const known: readonly KnownProblem[] = [
   },
   {
     signature: [...NO_RECOVERY, '*/no verdict/stored data'],
-    reason: 'A stream is synced to disk only every two minutes, so a power failure can destroy it.',
-    issue: 'https://jepsen.io/analyses/nats-2.12.1',
+    ...DESTROYED_STREAM,
     when: {
       options: { sync: ['2m', '10s'] },
       after: POWER_FAILURES,
@@ -76,15 +84,10 @@ export const known: readonly KnownProblem[] = [
   },
   {
     signature: [...NO_RECOVERY, '*/no verdict/longest time without an acknowledged write'],
-    reason: 'A stream is synced to disk only every two minutes, so a power failure can destroy it.',
-    issue: 'https://jepsen.io/analyses/nats-2.12.1',
-    when: {
-      options: { sync: ['2m', '10s'] },
-      after: POWER_FAILURES,
-      message: ['no leader received the request'],
-      printed: ['labrys/meta.inf": checksums do not match'],
-    },
+    ...DESTROYED_STREAM,
+    when: { ...LOST_DEFINITION, message: ['no leader received the request'] },
   },
+  { signature: '*/recovery/lasting damage', ...DESTROYED_STREAM, when: LOST_DEFINITION },
   {
     signature: [...LOSSES, ...REPETITIONS],
     ...DIVERGENCE,
