@@ -32,6 +32,7 @@ const OUTAGES = {
 } as const;
 const TWO_RESTARTS = { ...RESTARTS, time: '12s', nemesisInterval: '2s', onlyFaults: [0, 1] } as const;
 const COMPACTIONS = { ...CALM, nemesis: 'admin-crash', nemesisInterval: '1s', time: '20s' } as const;
+const LOCKS = { ...RESTARTS, workload: 'lock', time: '12s', with: { locks: 1, hold: 200 } } as const;
 const SWARM = { ...CALM, nemesis: 'swarm', time: '90s', rate: 30 } as const;
 /** The first fault is a kill that is skipped to keep the majority, but the simulation's delays begin all the same. */
 const SKIPPED_KILL = {
@@ -387,6 +388,18 @@ export const TROUBLES: readonly Trouble[] = [
     'The check of the stored data always ends with an error.',
   ),
   passes('copy-busy', CALM, 'The first three checks of the stored data end with an error.'),
+  passes(
+    'locks-expire',
+    LOCKS,
+    'Locks have no fencing tokens, and every outage lasts longer than a lease, so no lock can survive a kill.',
+  ),
+  {
+    name: 'forgets-locks',
+    about: 'Locks have no fencing tokens, and are forgotten in a restart that is shorter than a lease.',
+    options: { ...LOCKS, nemesis: 'crash-loop:all' },
+    verdict: 'violation',
+    says: /held|holders/,
+  },
   doubts('rare-damage', SWARM, /checksum mismatch/, 'In one test of a swarm, reads report a wrong checksum.'),
   passes('slow-recovery', SWARM, 'In a swarm, all requests fail for 1.5 s after each restart.'),
 ];

@@ -16,6 +16,9 @@ type Step = readonly [f: 'r' | 'append', key: Key, element: number | null];
 /** How much longer a lease lasts if it is renewed. */
 const RENEWED_MS = 2000;
 
+/** How long a lock is granted for. Locks have no fencing tokens, and the input of each operation is its process. */
+const LOCK_LEASE_MS = 1000;
+
 /** Reading this key returns a node's checksum. */
 export const CHECKSUM = 'checksum';
 /** Reading this key makes a node rewrite its copy of the data. */
@@ -26,6 +29,7 @@ const NAMES = {
   jobs: ['add', 'cancel', 'take', 'finish'],
   queue: ['enqueue', 'dequeue'],
   'list-append': ['txn'],
+  lock: ['acquire', 'use', 'release'],
 };
 
 const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
@@ -61,7 +65,17 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
     let loopingJob: string | undefined;
     let [addedAt, hasDropped] = [0, false];
 
+    const executeOnLock = ({ f, key, input: process }: Request): unknown => {
+      const name = `lock ${key} ${trouble === 'forgets-locks' ? starts.items.length : ''}`;
+      const [holder, until = 0] = disk.get<[unknown, number]>(name) ?? [];
+      const isHeld = clock.wall() < until;
+      if (f === 'use') return true;
+      if (f === 'release') return isHeld && holder === process && (disk.set(name, [null, 0]), true);
+      return !isHeld && (disk.set(name, [process, clock.wall() + LOCK_LEASE_MS]), [null, LOCK_LEASE_MS]);
+    };
+
     const execute = ({ f, key, input }: Request): unknown => {
+      if (NAMES.lock.includes(f)) return executeOnLock({ f, key, input });
       const value = disk.get(`key ${key}`) ?? null;
       const elements = (value ?? []) as number[];
       const put = (next: unknown): void => disk.set(`key ${key}`, next);

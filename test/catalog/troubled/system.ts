@@ -11,6 +11,7 @@ import {
 import { kitClient, kitSystem } from 'labrys/kit/system';
 import jobs from 'labrys/workloads/jobs';
 import listAppend from 'labrys/workloads/list-append';
+import lock from 'labrys/workloads/lock';
 import queue from 'labrys/workloads/queue';
 import register from 'labrys/workloads/register';
 import { requireAgreement } from '../../../docker/shared/stored-data/agreement.ts';
@@ -54,6 +55,16 @@ const onNodes = (binding: ClientBinding): ClientBinding => ({
   },
 });
 
+/** Sends the number of the client's process as the input of each operation, so that a lock knows its holder. */
+const withHolder = (binding: ClientBinding): ClientBinding => ({
+  ...binding,
+  async open(connection) {
+    const client = await binding.open(connection);
+    const ask = (f: string) => async (call: Call) => await client[f]?.({ ...call, value: call.process });
+    return { acquire: ask('acquire'), use: ask('use'), release: ask('release') };
+  },
+});
+
 const store = kitSystem({
   name: 'troubled-store',
   about: 'one store behind two proxies, whose data is consistent but which has other troubles on request',
@@ -66,6 +77,7 @@ const store = kitSystem({
     strict(kitClient(register), ['read', 'write', 'cas']),
     kitClient(queue),
     kitClient(listAppend),
+    withHolder(kitClient(lock)),
     onNodes(
       withWorkers(strict(kitClient(jobs), ['add', 'cancel', 'take', 'finish']), (node) => node !== 'n1'),
     ),
