@@ -97,6 +97,30 @@ test('the error says why the node was not ready, also if the last attempt was cu
   await expect(ready).rejects.toThrow('did not become ready within 1 s: it is catching up');
 });
 
+test('at the first start, only one node is checked often, and the wait ends when the last is ready', async () => {
+  const time = virtualTime();
+  const readyAtMs: Readonly<Record<string, number>> = { n1: 1000, n2: 300, n3: 1300, n4: 900, n5: 900 };
+  const checked: string[] = [];
+  const system = {
+    ready: async ({ name }: Node) => {
+      checked.push(name);
+      if (time.now() < (readyAtMs[name] as number) * 1e6) throw new Error('it is starting up');
+    },
+  } as unknown as System;
+  const nodes = Object.keys(readyAtMs).map(
+    (name) => ({ name, state: async () => 'running', lastLines: () => [] }) as unknown as Node,
+  );
+  const settings = { options: {}, bug: undefined, runtime: 'local' } as const;
+  const endedMs = await time.run(async () => {
+    await untilAllReady({ system, settings, traits, time }, nodes, new AbortController().signal);
+    return time.now() / 1e6;
+  });
+  expect(endedMs).toBeGreaterThanOrEqual(1300);
+  expect(endedMs).toBeLessThanOrEqual(1300 * 1.25);
+  expect(checked.filter((name) => name === 'n1').length).toBeGreaterThan(10);
+  expect(checked.filter((name) => name === 'n5')).toHaveLength(3);
+});
+
 test('on a busy machine, nodes have longer, and the user learns what they wait for', async () => {
   const time = { ...virtualTime(), slowdown: () => 9 };
   const system = {

@@ -112,6 +112,7 @@ export function repairOf(
  *
  * @param share the factor by which the time limits are extended when many nodes start at once
  * @param onWait called with the reason after every failed attempt
+ * @param pause waits between two attempts, given the usual interval in milliseconds
  */
 export async function untilReady(
   { system, settings, time, traits, repair, onAttempt, waitingSince, wereReady, log }: Readiness,
@@ -119,6 +120,7 @@ export async function untilReady(
   signal: AbortSignal,
   share = 1,
   onWait: (reason: string, error: unknown) => void = () => {},
+  pause = (ms: number): Promise<void> => time.sleep(ms, signal),
 ): Promise<void> {
   const since = waitingSince?.(node.name);
   const start = since ?? time.now();
@@ -187,11 +189,14 @@ export async function untilReady(
       onAttempt?.(node.name, explain(error), waitedMs());
       onWait(explain(error), error);
     }
-    // At the first start of real nodes, no fault or client is waiting, so a check may come later.
-    const backoff = wereReady || traits.hasVirtualTime ? 1 / 20 : 1 / 4;
-    await time.sleep(Math.min(maxRetryMs, Math.max(retryMs, backoff * waitedMs())), signal);
+    const backoff = isFirstRealStart({ wereReady, traits }) ? 1 / 4 : 1 / 20;
+    await pause(Math.min(maxRetryMs, Math.max(retryMs, backoff * waitedMs())));
   }
 }
+
+/** At the first start of real nodes, no fault or client is waiting for any one node, so they are checked less often. */
+const isFirstRealStart = ({ wereReady, traits }: Pick<Readiness, 'wereReady' | 'traits'>): boolean =>
+  !wereReady && !traits.hasVirtualTime;
 
 /**
  * Returns a hint about the settings that can help if a node does not become ready. Unless `isSettled` is true, the hint
@@ -236,15 +241,26 @@ export async function untilAllReady(
     reportAtMs = waitedMs + reportMs;
     log?.({ progress: `${waitingLine(waitedMs / 1000, reasons)} ${busyLine(time)}`.trim() });
   };
+  // The wait cannot end before the first of the remaining nodes is ready. Until then, the others are checked only so
+  // often that their failures are noticed.
+  const turns = new Map(nodes.map((node) => [node, Promise.withResolvers<void>()]));
+  const pause = async (node: Node, ms: number): Promise<void> => {
+    if (!isFirstRealStart(readiness) || turns.keys().next().value === node)
+      return await time.sleep(ms, waiting.signal);
+    await Promise.race([time.sleep(maxRetryMs, waiting.signal), turns.get(node)?.promise]);
+  };
   try {
     const share = startShare(nodes.length);
     await Promise.all(
       nodes.map(async (node) => {
-        await untilReady(readiness, node, waiting.signal, share, (reason, error) => {
+        const onFailure = (reason: string, error: unknown): void => {
           reasons.set(node.name, reason);
           onWait(node, error);
-        });
+        };
+        await untilReady(readiness, node, waiting.signal, share, onFailure, (ms) => pause(node, ms));
         reasons.delete(node.name);
+        turns.delete(node);
+        turns.values().next().value?.resolve();
       }),
     );
   } finally {
