@@ -100,10 +100,14 @@ export function askOneNode(node: Node, f: string, value: unknown, signal: AbortS
   return node.ask?.(-1, f, '', value, { signal }) ?? askByHttp(node, -1, f, { key: '', value, signal });
 }
 
-/** Queries a node for its role, term and leader, and for the names of its client methods. */
+/**
+ * Queries a node for its role, term and leader, and for the names of its client methods. Unless `http` is given, the
+ * request uses a new connection, which an earlier fault cannot have delayed.
+ */
 export async function statusOf(
   node: Node,
   signal: AbortSignal,
+  http?: HttpClient,
 ): Promise<{
   readonly role?: string;
   readonly term?: number;
@@ -111,7 +115,7 @@ export async function statusOf(
   readonly methods?: readonly string[];
 }> {
   if (node.ask) return (await node.ask(-1, 'status', '', undefined, { signal })) as object;
-  const { code, body } = await sendRequest(node, { path: '/status', signal });
+  const { code, body } = await sendRequest(node, { path: '/status', signal }, http);
   if (code !== 200) throw new Error(`${node.name} responded to /status with ${code}`);
   return body;
 }

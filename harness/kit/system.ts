@@ -6,6 +6,7 @@ import { UsageError } from '../errors.ts';
 import type { Node, Recipe } from '../runtime.ts';
 import type { SystemContext, Leader, Membership, Roles, Settings, System, SystemOption } from '../system.ts';
 import { usesImages } from '../settings.ts';
+import { HttpClient } from '../support/http.ts';
 import { deadline } from '../time.ts';
 import { greet, messagesOf, reportsOf, statusOf } from './client.ts';
 import { AT_MESSAGE, FAILPOINTS } from './failpoints.ts';
@@ -205,10 +206,11 @@ function rolesFrom(roles: Readonly<Record<string, string>>): Roles {
 async function reportedLeaders(
   nodes: readonly Node[],
   { time, signal }: SystemContext,
+  http?: HttpClient,
 ): Promise<readonly Leader[]> {
   using timeout = deadline(time, STATUS_MS, signal);
   const statuses = await Promise.allSettled(
-    nodes.map(async (node) => ({ node: node.name, ...(await statusOf(node, timeout.signal)) })),
+    nodes.map(async (node) => ({ node: node.name, ...(await statusOf(node, timeout.signal, http)) })),
   );
   return statuses
     .filter((result) => result.status === 'fulfilled')
@@ -225,6 +227,7 @@ async function waitForLeader(nodes: readonly Node[], context: SystemContext): Pr
   // Poll large clusters less often. When many nodes share one machine, polling would take CPU time away from the
   // election.
   const pollMs = nodes.length > 10 ? 10 * nodes.length : 20;
-  while ((await reportedLeaders(nodes, context)).length === 0 && context.time.now() < end)
+  await using http = new HttpClient();
+  while ((await reportedLeaders(nodes, context, http)).length === 0 && context.time.now() < end)
     await context.time.sleep(pollMs, context.signal);
 }
