@@ -66,6 +66,7 @@ async function build({ folder, sources, entries, assets, programs = [] }: Packag
     external: (id, importer = '') =>
       ALWAYS_EXTERNAL.test(id) || (peers.some((peer) => peer.test(id)) && !BUNDLES_DRIVERS.test(importer)),
     transform: { target: 'node26' },
+    experimental: { onDemandWrapping: programs.length > 0 },
     plugins: [
       locations(join(folder, sources), new Set(files.map((file) => join(folder, file)))),
       explorer,

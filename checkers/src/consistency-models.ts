@@ -162,6 +162,13 @@ const SYNONYMS: Readonly<Record<string, readonly ModelName[]>> = {
   'safe register': ['safe'],
 };
 
+/** The models that are not isolation levels, by the plain forms of their names and of their titles. */
+const BY_PLAIN_NAME = new Map(
+  (Object.keys(ROWS) as ModelName[]).flatMap((model) =>
+    [model, rowOf(model).title].map((name) => [plainName(name), model] as const),
+  ),
+);
+
 /**
  * Returns the models that a name stands for, or `undefined` if the name is unknown. This is a single model, except that
  * `sessions` stands for the four session guarantees. Case is ignored, and spaces may be used instead of hyphens.
@@ -171,7 +178,7 @@ export function modelsNamed(name: string): readonly ModelName[] | undefined {
   if (Object.hasOwn(SYNONYMS, plain)) return SYNONYMS[plain];
   const level = levelNamed(name);
   if (level !== undefined) return [nameOfLevel(level)];
-  const found = MODEL_NAMES.find((model) => [model, titleOf(model)].some((one) => plainName(one) === plain));
+  const found = BY_PLAIN_NAME.get(plain);
   return found && [found];
 }
 

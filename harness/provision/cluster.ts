@@ -1,7 +1,7 @@
-import { isIPv6 } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NODE_FOLDER } from '../agent/disk/node-disk.ts';
 import type { ClusterSpec, Capability, Cluster, Member, Network, Node, Recipe, Runtime } from '../runtime.ts';
+import { isIPv6Host } from '../support/sockets.ts';
 import { AssertionFiles } from './assertion-files.ts';
 import { diskDataIn, mountDisk } from './disk.ts';
 import { filteredLinks } from './filtered-links.ts';
@@ -171,7 +171,7 @@ function killBeforeUnmounting(nodes: readonly Node[], resources: AsyncDisposable
   resources.defer(async () => void (await Promise.allSettled(nodes.map((node) => node.kill()))));
 }
 
-const withPort = (host: string, port: number): string => `${isIPv6(host) ? `[${host}]` : host}:${port}`;
+const withPort = (host: string, port: number): string => `${isIPv6Host(host) ? `[${host}]` : host}:${port}`;
 
 /** Describes the members of a cluster, using the addresses and directories of their sandboxes. */
 function membersAt(
@@ -185,7 +185,7 @@ function membersAt(
       name,
       number: index + 1,
       host,
-      host6: others.find(isIPv6),
+      host6: others.find(isIPv6Host),
       data: failingDisks ? diskDataIn(folders) : folders.data,
       uploadDir,
       address: (port) => withPort(host, byPort(ports, port)),

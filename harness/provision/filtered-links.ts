@@ -1,7 +1,7 @@
-import { isIPv6 } from 'node:net';
 import { AgentRefusal } from '../agent/agent.ts';
 import { EnvironmentError } from '../errors.ts';
 import { CLIENTS, type Link, type Network } from '../runtime.ts';
+import { isIPv6Host } from '../support/sockets.ts';
 import { endOf, type NodeEnd } from './network.ts';
 import { encode } from './processes.ts';
 
@@ -63,7 +63,7 @@ function tableOf({ name, exempt }: NodeEnd, cuts: readonly Link[], nodes: readon
     port: string,
     others: readonly string[],
   ): string[] => {
-    const isPeer = (address: string): string => `${isIPv6(address) ? 'ip6' : 'ip'} ${peer} ${address}`;
+    const isPeer = (address: string): string => `${isIPv6Host(address) ? 'ip6' : 'ip'} ${peer} ${address}`;
     const addresses = new Set(others.toSorted().flatMap((other) => endOf(nodes, other, name).addresses));
     const rules = [
       ...(exempt ? [`${isPeer(exempt.from)} tcp ${port} ${exempt.port} accept`] : []),

@@ -1,4 +1,3 @@
-import { isIPv6 } from 'node:net';
 import type { Agent } from '../agent/agent.ts';
 import { ShapedLinks } from '../agent/links/shaped-links.ts';
 import {
@@ -12,6 +11,7 @@ import {
 import type { Machine } from './machine.ts';
 import { nameOf } from '../quorum.ts';
 import { parseSocketTable, type TcpSocket } from '../support/socket-table.ts';
+import { isIPv6Host } from '../support/sockets.ts';
 import { decode } from './processes.ts';
 
 /** The default parameters of a link probe, which sends at least 4 datagrams of 64 bytes, 25 ms apart. */
@@ -56,7 +56,7 @@ export interface Endpoint {
 
 /** Sorts addresses so that IPv4 comes first, as {@link Endpoint.addresses} requires. */
 export const ipv4First = (addresses: readonly string[]): readonly string[] =>
-  addresses.toSorted((a, b) => Number(isIPv6(a)) - Number(isIPv6(b)));
+  addresses.toSorted((a, b) => Number(isIPv6Host(a)) - Number(isIPv6Host(b)));
 
 /** A node's network endpoint, together with the endpoint from which clients connect to that node. */
 export interface NodeEnd extends Endpoint {
@@ -214,7 +214,7 @@ export class SandboxNetwork implements Required<Network>, AsyncDisposable {
     const [sender, receiver] = [from.machine.agent, to.machine.agent];
     const label = `${this.#id}-${++this.#trains}`;
     const [port4 = '', port6 = ''] = await receiver.request('expect', to.name, label);
-    const port = isIPv6(address) ? port6 : port4;
+    const port = isIPv6Host(address) ? port6 : port4;
     const sending = sender.request('send', from.name, address, port, label, count, intervalMs, bytes);
     // If only some of the datagrams need to arrive, `sending` is not awaited below. Keep it from causing an unhandled
     // rejection.

@@ -9,6 +9,12 @@ export function parseAddress(address: string): { readonly host: string; readonly
   return { host: address.slice(0, colon), port: Number(address.slice(colon + 1)) };
 }
 
+/**
+ * Returns whether an IP address or a host name is an IPv6 address. Unlike `isIPv6` from `node:net`, it does not validate
+ * the address, for which every process would spend about 15 ms on compiling a regular expression.
+ */
+export const isIPv6Host = (host: string): boolean => host.includes(':');
+
 /** The maximum length of a line. A sender that exceeds it is disconnected before it can exhaust memory. */
 const MAX_LINE_LENGTH = 32 << 20;
 

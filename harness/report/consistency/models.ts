@@ -63,10 +63,18 @@ const transactions: Readonly<Record<string, Place>> = Object.fromEntries(
  * edge from A to C is omitted.
  */
 function withEdges(places: Readonly<Record<string, Place>>): [string, ConsistencyModel][] {
-  return Object.entries(places).map(([model, place]) => {
-    const weaker = Object.keys(places).filter((other) => other !== model && titleImplies(model, other));
-    return [model, { ...place, implies: strongestOf(weaker) }];
-  });
+  return Object.entries(places).map(([model, place]) => [
+    model,
+    {
+      ...place,
+      // The edges are found on demand, because every test loads this module before it starts.
+      get implies() {
+        return strongestOf(
+          Object.keys(places).filter((other) => other !== model && titleImplies(model, other)),
+        );
+      },
+    },
+  ]);
 }
 
 /** Returns the models that are not implied by any other model in the list. */
