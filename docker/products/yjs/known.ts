@@ -8,4 +8,11 @@ export const known: readonly KnownProblem[] = [
     issue: 'https://github.com/yjs/yjs/issues/591',
     when: { options: { send: ['own'] } },
   },
+  {
+    signature: 'sessions/weak causal/missed write',
+    reason:
+      'A deletion takes effect at once, even if the node has not yet received the updates that preceded it.',
+    issue: 'findings/yjs-early-deletion.sh',
+    when: { options: { send: ['own'] }, message: ['deleted after'] },
+  },
 ];
