@@ -56,8 +56,10 @@ export class HttpClient implements AsyncDisposable {
 
   /** Closes all connections, and aborts any requests on them. */
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.allSettled(this.#connections.values().map(async (one) => (await one).destroy()));
-    this.#closed.abort();
+    // Without a reason, each of these calls would create an error of its own, which costs more than a request.
+    const reason = new Error('the client was closed');
+    await Promise.allSettled(this.#connections.values().map(async (one) => (await one).destroy(reason)));
+    this.#closed.abort(reason);
   }
 
   async #open(address: string): Promise<Client> {
