@@ -11,6 +11,12 @@ import { commandPath } from '../../support/command-path.ts';
 export const namespaceScript = fileURLToPath(new URL('namespace.pl', import.meta.url));
 
 /**
+ * The option of Node for a process that will load the engine. The heap for new objects would grow to this size anyway, but
+ * only after many collections while the modules load.
+ */
+export const LARGE_YOUNG_HEAP = '--min-semi-space-size=16';
+
+/**
  * Returns true if this process is in the namespaces that {@link enterNamespace} created. The presence of the
  * environment variable is not enough, because a process that has left the namespaces still inherits it.
  */
@@ -33,7 +39,7 @@ export function enterNamespace(argv?: readonly string[]): void {
   const reason = process.env['LABRYS_NAMESPACE_ERROR'];
   if (reason !== undefined) throw namespacesForbidden(reason);
   const perl = requirePerl();
-  const own = [process.execPath, ...process.execArgv, ...process.argv.slice(1)];
+  const own = [process.execPath, LARGE_YOUNG_HEAP, ...process.execArgv, ...process.argv.slice(1)];
   process.execve?.(perl, ['perl', ...scriptWords(own, argv ?? own)], process.env);
 }
 
