@@ -1,7 +1,7 @@
 import { readJsonl, type Key } from 'knossos-js';
 import { expect, test } from 'vitest';
 import { seeded } from '../harness/random.ts';
-import type { Source } from '../harness/workload.ts';
+import type { RunSize, Source } from '../harness/workload.ts';
 import { workloadConformance } from './testing/conformance.ts';
 import { generatorOf, simulate, type Reference } from './testing/simulate.ts';
 import lock, { type Grant, type LockOps } from './lock.ts';
@@ -152,15 +152,9 @@ test('two holders of one lock both use it before any other process continues', (
 const PLAIN: Grant = [null, null];
 const SURVIVED = 'a lock or its fencing token survived a kill, unless the outage was longer than the leases';
 
-/** Returns the evidence of a history with a grant at 0 ms, a kill at 5 ms, and another operation at 10 ms. */
-function survivalOf(grant: Grant, afterwards: readonly [process: number, f: string, value: unknown]) {
-  const events = [[0, 'acquire', grant], afterwards].flatMap(([process, f, value], i) => [
-    { process, f, key: 'x', type: 'invoke', time: 10e6 * i },
-    { process, f, key: 'x', type: 'ok', time: 10e6 * i + 1, value },
-  ]);
+function hasSurvived(events: readonly object[], kills: NonNullable<RunSize['kills']>): boolean | undefined {
   const { history } = readJsonl<LockOps>(events.map((event) => `${JSON.stringify(event)}\n`).join(''));
-  const evidence = lock.sometimes?.(lock.defaults, { nodes: 1, clients: 2, kills: [[4e6, 6e6, ['n1']]] }, []);
-  return evidence?.[SURVIVED]?.(history);
+  return lock.sometimes?.(lock.defaults, { nodes: 1, clients: 2, kills }, [])?.[SURVIVED]?.(history);
 }
 
 test.each([
@@ -171,13 +165,46 @@ test.each([
   ['its release is refused', PLAIN, [0, 'release', false], false],
   ['only the resource is used', PLAIN, [0, 'use', true], false],
 ] as const)('whether a lock has survived a kill if %s', (_, grant, afterwards, expected) => {
-  expect(survivalOf(grant, afterwards)).toBe(expected);
+  const events = [[0, 'acquire', grant], afterwards].flatMap(([process, f, value], i) => [
+    { process, f, key: 'x', type: 'invoke', time: 10 * i },
+    { process, f, key: 'x', type: 'ok', time: 10 * i + 1, value },
+  ]);
+  expect(hasSurvived(events, [[4, 6, ['n1']]])).toBe(expected);
 });
 
 test.each([
-  [5, false],
-  [7, true],
-  ['renewed', true],
-] as const)('whether a lease of %s must survive an outage of 6 ms', (lease, must) => {
-  expect(survivalOf([null, lease], [1, 'acquire', [null, lease]])).toBe(!must);
+  ['the outage is longer than the lease', 1000, [0, 1500], [[100, 200]], true],
+  ['the outage is shorter than the lease', 1000, [0, 900], [[100, 200]], false],
+  ['the lease is renewed', 'renewed', [0, 1500], [[100, 200]], false],
+  [
+    'one of two outages is shorter',
+    1000,
+    [0, 1500, 2000],
+    [
+      [100, 200],
+      [1600, 1700],
+    ],
+    false,
+  ],
+  ['the service answers during a crash loop', 1000, [0, 600, 1200, 1800, 2400], [[100, 2000]], false],
+  ['only the last outage of a crash loop is longer', 1000, [0, 600, 1200, 3000], [[100, 2000]], false],
+  ['the service never answers again', 1000, [0], [[100, 200]], false],
+  [
+    'another kill precedes the first grant',
+    1000,
+    [500, 2000],
+    [
+      [100, 200],
+      [600, 700],
+    ],
+    true,
+  ],
+  ['the only kill precedes the first grant', 1000, [500, 2000], [[100, 200]], false],
+] as const)('whether no lock has to survive if %s', (_, lease, grantsMs, killsMs, expected) => {
+  const events = grantsMs.flatMap((ms, process) => [
+    { process, f: 'acquire', key: 'x', type: 'invoke', time: ms * 1e6 },
+    { process, f: 'acquire', key: 'x', type: 'ok', time: ms * 1e6 + 1, value: [null, lease] },
+  ]);
+  const kills = killsMs.map(([before, after]) => [before * 1e6, after * 1e6, ['n1']] as const);
+  expect(hasSurvived(events, kills)).toBe(expected);
 });

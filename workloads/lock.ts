@@ -170,7 +170,7 @@ const lock: Workload<LockOps, LockOptions> = {
     ...(kills.length > 0 && {
       'a lock or its fencing token survived a kill, unless the outage was longer than the leases': (
         history,
-      ) => outlastedKill(history, kills) || kills.every((kill) => outlastedLeases(history, kill)),
+      ) => outlastedKill(history, kills) || outlastedLeases(history, kills),
     }),
     ...(!mayBeLost && {
       'every lock was acquired after all faults were healed': withHint(
@@ -438,22 +438,32 @@ function outlastedKill(history: History<LockOps>, kills: readonly Kill[]): boole
 }
 
 /**
- * Returns whether the service was down for longer than its leases last. Every lock had then expired before the service
- * answered again, so it had nothing to remember, and no number of such kills could show that a lock survives.
+ * Returns whether every kill silenced the service for longer than its leases last. All locks had then expired before the
+ * service answered again, so it had nothing to remember, and no number of such kills could show that a lock survives.
+ * Kills that precede the first grant do not count.
  */
-function outlastedLeases(history: History<LockOps>, [before, after]: Kill): boolean {
-  let longestLeaseMs: number | undefined;
-  let answeredAt = Infinity;
+function outlastedLeases(history: History<LockOps>, kills: readonly Kill[]): boolean {
+  const answers: number[] = [];
+  let [leaseNs, firstGrant] = [0, Infinity];
   for (const operation of history) {
-    const { f, outcome, output, callTime = NaN, returnTime = NaN } = operation;
-    if (f !== 'acquire' || outcome !== 'ok') continue;
-    if (callTime > after) answeredAt = Math.min(answeredAt, returnTime);
-    else if (output !== false) {
-      const [, lease] = output as Grant;
-      longestLeaseMs = Math.max(longestLeaseMs ?? 0, typeof lease === 'number' ? lease : Infinity);
-    }
+    const { f, outcome, output, returnTime = NaN } = operation;
+    if (f !== 'use' && outcome === 'ok') answers.push(returnTime);
+    if (!granted(operation)) continue;
+    const [, lease] = output as Grant;
+    leaseNs = Math.max(leaseNs, typeof lease === 'number' ? lease * 1e6 : Infinity);
+    firstGrant = Math.min(firstGrant, returnTime);
   }
-  return answeredAt < Infinity && before + (longestLeaseMs ?? Infinity) * 1e6 < answeredAt;
+  answers.sort((a, b) => a - b);
+  const relevant = kills.filter(([, after]) => firstGrant <= after);
+  return (
+    relevant.length > 0 &&
+    relevant.every(([before, after]) => {
+      const i = answers.findIndex((time) => time > after);
+      const [last = NaN, next = NaN] = [answers[i - 1], answers[i]];
+      // A fault such as a crash loop spans many kills, so the silence must also cover its beginning.
+      return next - last > leaseNs && last < before + leaseNs;
+    })
+  );
 }
 
 /** Returns whether some lock was acquired even though its previous holder had not released it. */
