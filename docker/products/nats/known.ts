@@ -87,7 +87,13 @@ export const known: readonly KnownProblem[] = [
     ...DESTROYED_STREAM,
     when: { ...LOST_DEFINITION, message: ['no leader received the request'] },
   },
-  { signature: '*/recovery/lasting damage', ...DESTROYED_STREAM, when: LOST_DEFINITION },
+  {
+    signature: '*/recovery/lasting damage',
+    reason:
+      'A power failure can destroy a server’s copy of a stream, which then cannot do without another server.',
+    issue: 'docker/products/nats/README.md#known-problems',
+    when: LOST_DEFINITION,
+  },
   {
     signature: [...LOSSES, ...REPETITIONS],
     ...DIVERGENCE,

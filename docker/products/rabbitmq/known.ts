@@ -19,7 +19,7 @@ export const known: readonly KnownProblem[] = [
   {
     signature: EXITS,
     reason:
-      'Erlang does not sync a DETS table that it has repaired, so a power failure can destroy the table, and the node then fails to start.',
+      'A power failure can destroy a DETS table, probably because Erlang does not sync a table that it has repaired, and the node then fails to start.',
     issue: 'findings/dets-repair-without-sync.sh',
     when: { after: ['power-failure', 'torn-writes', 'lost-names'], message: ['not_a_dets_file'] },
   },

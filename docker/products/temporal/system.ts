@@ -91,7 +91,7 @@ export default defineSystem({
       reason:
         'A power failure can undo the last acknowledged signal, because SQLite’s deletion of its rollback journal is not synced.',
       issue: 'findings/temporal-unsynced-commit.sh',
-      when: { during: ['lost-names'] },
+      when: { options: { store: ['file'] }, during: ['lost-names'] },
     },
   ],
   // The elements are spread over many sets, because a workflow accepts only 10,000 signals and every read fetches all
