@@ -85,7 +85,7 @@ const functions: ChildFunctions = {
       const tell = (sent: Promise<unknown>): void => void sent.catch(() => {});
       const observer: Observer = {
         print: (line) => tell(parent.print(masked(line))),
-        update: (now) => tell(parent.update(now)),
+        update: (now) => tell(parent.update.asEvent(now)),
         onVerdict: (run) => tell(parent.onVerdict(run)),
       };
       return await runPart(request, observer, { ...interrupted, discard: discarded.signal });

@@ -11,7 +11,7 @@ import { signalName } from '../support/signal-name.ts';
 import { createBirpc, type BirpcReturn } from 'birpc';
 import { EnvironmentError, type LabrysError, UsageError } from '../errors.ts';
 import { runInstaller } from '../plan/install-version.ts';
-import { inNamespaces, LARGE_YOUNG_HEAP } from '../provision/local/enter-namespace.ts';
+import { HEAP_OPTIONS, inNamespaces } from '../provision/local/enter-namespace.ts';
 import type { RuntimeName } from '../runtime.ts';
 import { errorLine } from '../support/inspect-error.ts';
 import type { Interrupts } from '../support/interrupt.ts';
@@ -109,7 +109,7 @@ export class Child implements AsyncDisposable {
 function start(needsNamespaces: boolean, showsOutput: boolean): ChildProcess {
   const node = [
     process.execPath,
-    LARGE_YOUNG_HEAP,
+    ...HEAP_OPTIONS,
     ...(PROGRAM.endsWith('.ts')
       ? ['--conditions=@labrys/source', `--import=${import.meta.resolve('../support/source-imports.ts')}`]
       : []),

@@ -71,6 +71,7 @@ export class ConcurrentTests implements AsyncDisposable {
       // A violation may end the swarm, so no test starts until it has been reported.
       if (
         !place ||
+        place.reserves > this.#processors ||
         this.#running.some((one) => !one.place || one.isStopping) ||
         stop.aborted ||
         discard.aborted

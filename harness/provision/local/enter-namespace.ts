@@ -11,10 +11,11 @@ import { commandPath } from '../../support/command-path.ts';
 export const namespaceScript = fileURLToPath(new URL('namespace.pl', import.meta.url));
 
 /**
- * The option of Node for a process that will load the engine. The heap for new objects would grow to this size anyway, but
- * only after many collections while the modules load.
+ * The options of Node for a process that will run tests. The heap for new objects would grow to this size anyway, but only
+ * after many collections while the modules load. V8 would also compact and shrink the heap whenever the process waits,
+ * although the next test needs the memory again. Unlike most options of V8, these do not invalidate the compile cache.
  */
-export const LARGE_YOUNG_HEAP = '--min-semi-space-size=16';
+export const HEAP_OPTIONS = ['--min-semi-space-size=16', '--no-memory-reducer'] as const;
 
 /**
  * Returns true if this process is in the namespaces that {@link enterNamespace} created. The presence of the
@@ -39,7 +40,7 @@ export function enterNamespace(argv?: readonly string[]): void {
   const reason = process.env['LABRYS_NAMESPACE_ERROR'];
   if (reason !== undefined) throw namespacesForbidden(reason);
   const perl = requirePerl();
-  const own = [process.execPath, LARGE_YOUNG_HEAP, ...process.execArgv, ...process.argv.slice(1)];
+  const own = [process.execPath, ...HEAP_OPTIONS, ...process.execArgv, ...process.argv.slice(1)];
   process.execve?.(perl, ['perl', ...scriptWords(own, argv ?? own)], process.env);
 }
 
