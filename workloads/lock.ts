@@ -446,7 +446,7 @@ function outlastedLeases(history: History<LockOps>, kills: readonly Kill[]): boo
   const answers: number[] = [];
   let [leaseNs, firstGrant] = [0, Infinity];
   for (const operation of history) {
-    const { f, outcome, output, returnTime = NaN } = operation;
+    const { f, outcome, output, returnTime } = operation;
     if (f !== 'use' && outcome === 'ok') answers.push(returnTime);
     if (!granted(operation)) continue;
     const [, lease] = output as Grant;
