@@ -1,4 +1,4 @@
-import { defineSystem, type Node, type Settings } from 'labrys';
+import { defineSystem, type Node } from 'labrys';
 import { debianVersions } from '../../shared/install/debian-image.ts';
 import { eventually } from '../../shared/clients/http-api.ts';
 import { clients } from './clients.ts';
@@ -8,7 +8,7 @@ import { PEERS_FILE, peersOf } from './peers.ts';
 import { createScratchStreams, randomCommandsOption } from './random-commands/random-commands.ts';
 import { startCommand } from './start.ts';
 import { admin, verify } from './stored-data.ts';
-import { isAtLeast215, requireSyncInterval } from './version.ts';
+import { isAtLeast215, isBefore210, requireSyncInterval } from './version.ts';
 import { watchClient } from './watch.ts';
 import { known } from './known.ts';
 
@@ -25,12 +25,6 @@ const versions = debianVersions(
   },
   'nats-server',
 );
-
-/** Returns the variations of a setting that versions before 2.10 lack. They apply only if the test selects a later version. */
-const since210 =
-  (...values: readonly string[]) =>
-  ({ version = '' }: Settings['options']) =>
-    /^2\.\d\d/.test(version) ? values : [];
 
 /** A leader that has been replaced still answers reads. A swarm allows that where it can, in order to find other bugs. */
 const STALE_READS = { mayBeStale: ['true'], within: ['5000'] };
@@ -49,7 +43,7 @@ export default defineSystem({
       default: '2m',
       choices: ['2m', '10s', 'always'],
       // With the other values, a power failure may lose messages by design.
-      variations: since210('always'),
+      variations: (options) => (isBefore210(options) ? [] : ['always']),
     },
     reads: {
       about:
@@ -69,7 +63,7 @@ export default defineSystem({
       default: 'none',
       choices: ['none', 's2'],
       // With `sync=always`, a kill is known to corrupt a compressed stream in 2.15.1.
-      variations: (options) => (isAtLeast215(options) ? [] : since210('none', 'none', 's2')(options)),
+      variations: (options) => (isBefore210(options) || isAtLeast215(options) ? [] : ['none', 'none', 's2']),
     },
     'random-commands': randomCommandsOption,
     version: versions.option,
@@ -162,9 +156,13 @@ export default defineSystem({
   // Every message has a checksum, and a replica is meant to copy what it has lost from the others.
   tolerates: ['damaged files'],
   files: ['jetstream/**/*.blk', 'jetstream/**/snapshots/*'],
-  // A server must be restarted after a disk write fails (nats-io/nats-server#7788). In the newest version, such a
-  // failure also violates the server's own assertions.
-  intolerantOf: (options) => (isAtLeast215(options) ? ['limit', 'disk-error', 'disk-full'] : ['limit']),
+  intolerantOf(options) {
+    // These versions cannot be told to sync their writes, so they are not meant to survive a power failure.
+    if (isBefore210(options)) return ['limit', 'disk'];
+    // A server must be restarted after a disk write fails (nats-io/nats-server#7788). In the newest version, such a
+    // failure also violates the server's own assertions.
+    return isAtLeast215(options) ? ['limit', 'disk-error', 'disk-full'] : ['limit'];
+  },
   workloads: {
     // The queue does not guarantee FIFO order. A client receives a message and acknowledges it later, so another client
     // may finish dequeuing the next message first.

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { RuntimeName } from '../../../harness/index.ts';
+import { intolerancesOf } from '../../../harness/system.ts';
 import { members } from '../../shared/testing/members.ts';
 import system from './system.ts';
 
@@ -19,4 +20,13 @@ test.each([
 ])('a swarm of NATS %s sends random commands: %s', (version, expected) => {
   const { variations } = system.options?.['random-commands'] ?? {};
   expect(typeof variations === 'function' && variations({ version }).includes('on')).toBe(expected);
+});
+test.each([
+  ['2.9.10', [], false],
+  ['2.10.27', ['always'], true],
+  ['2.15.1', ['always'], true],
+])('a swarm of NATS %s sets sync to %j, and has power failures: %s', (version, sync, hasPowerFailures) => {
+  const { variations } = system.options?.['sync'] ?? {};
+  expect(typeof variations === 'function' && variations({ version })).toEqual(sync);
+  expect(!intolerancesOf(system, { version }).includes('disk')).toBe(hasPowerFailures);
 });

@@ -166,7 +166,7 @@ test('a swarm damages files only if the system tolerates that, and only on the l
   const faultsOf = async (system: string, nodes: number) => {
     const { faultKinds, options } = await prepare(
       system,
-      { nemesis: 'swarm', nodes, seed: 1 },
+      { nemesis: 'swarm', nodes, seed: 1, options: system === 'nats' ? { version: '2.10.27' } : {} },
       { checkMachine: false },
     );
     expect(options.nemesis).not.toMatch(/(bit-flips|truncated-files)(?!:last)/);
