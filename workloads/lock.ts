@@ -1,5 +1,6 @@
 import type { History, Operation } from 'knossos-js';
 import type { Random } from '../harness/random.ts';
+import { lowerBound } from '../harness/support/lower-bound.ts';
 import type {
   Invocation,
   Observation,
@@ -170,7 +171,7 @@ const lock: Workload<LockOps, LockOptions> = {
     ...(kills.length > 0 && {
       'a lock or its fencing token survived a kill, unless the outage was longer than the leases': (
         history,
-      ) => outlastedKill(history, kills) || outlastedLeases(history, kills),
+      ) => couldShowLostState(history, kills) || leasesExpiredInEveryOutage(history, kills),
     }),
     ...(!mayBeLost && {
       'every lock was acquired after all faults were healed': withHint(
@@ -421,7 +422,7 @@ function acquireOverlappedHold(history: History<LockOps>): boolean {
  * detect that. The fencing tokens may stop increasing after the kill. Or a lock may have been held during the kill, in
  * which case its holder can no longer release it, and other processes can acquire it.
  */
-function outlastedKill(history: History<LockOps>, kills: readonly Kill[]): boolean {
+function couldShowLostState(history: History<LockOps>, kills: readonly Kill[]): boolean {
   /** Maps each lock to the latest acquire that succeeded or may have succeeded. */
   const last = new Map<unknown, Op>();
   return hasOperation(history, (operation) => {
@@ -442,7 +443,7 @@ function outlastedKill(history: History<LockOps>, kills: readonly Kill[]): boole
  * service answered again, so it had nothing to remember, and no number of such kills could show that a lock survives.
  * Kills that precede the first grant do not count.
  */
-function outlastedLeases(history: History<LockOps>, kills: readonly Kill[]): boolean {
+function leasesExpiredInEveryOutage(history: History<LockOps>, kills: readonly Kill[]): boolean {
   const answers: number[] = [];
   let [leaseNs, firstGrant] = [0, Infinity];
   for (const operation of history) {
@@ -458,7 +459,7 @@ function outlastedLeases(history: History<LockOps>, kills: readonly Kill[]): boo
   return (
     relevant.length > 0 &&
     relevant.every(([before, after]) => {
-      const i = answers.findIndex((time) => time > after);
+      const i = lowerBound(0, answers.length, (index) => (answers[index] as number) <= after);
       const [last = NaN, next = NaN] = [answers[i - 1], answers[i]];
       // A fault such as a crash loop spans many kills, so the silence must also cover its beginning.
       return next - last > leaseNs && last < before + leaseNs;
