@@ -1,4 +1,5 @@
 import type { KnownProblem } from 'labrys';
+import { evenWithoutFaults } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
@@ -9,10 +10,10 @@ export const known: readonly KnownProblem[] = [
     when: { options: { send: ['own'] } },
   },
   {
-    signature: 'sessions/weak causal/missed write',
+    signature: evenWithoutFaults('sessions/weak causal/missed write'),
     reason:
-      'A deletion takes effect at once, even if the node has not yet received the updates that preceded it.',
-    issue: 'findings/yjs-early-deletion.sh',
-    when: { options: { send: ['own'] }, message: ['deleted after'] },
+      'An update can take effect before the updates that its author had seen, unless the transport prevents that.',
+    issue: 'docker/shared/local-first/README.md#what-the-workloads-find',
+    when: { options: { send: ['own'] } },
   },
 ];

@@ -13,6 +13,8 @@ export default librarySystem({
   // Among concurrent writes, the write with the higher client id wins. No single order of all writes can then explain
   // the values of all keys, so the system guarantees only weak causal consistency.
   promises: ['weak-causal', 'convergence'],
+  // Yjs leaves causality to the transport, so sessions have something to check only if updates arrive in causal order.
+  swarmWorkloads: ({ send }) => ['map', ...(send === 'all' ? ['sessions'] : []), 'watch'],
   options: {
     deletes: {
       about:
