@@ -110,6 +110,12 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
+    // A consumer redelivers a message by its sequence number, under which another replica can have one of another queue.
+    signature: ['queue/total queue/unexpected', 'redelivery/redelivery/unexpected'],
+    ...DIVERGENCE,
+    when: { versions: ['2.9.10', '2.10.27'], during: ['leader change'] },
+  },
+  {
     signature: [
       '*/stored data/wrong stored data',
       '*/no verdict/errors that no fault explains',
