@@ -1,6 +1,7 @@
 /**
  * Lists of signatures for the known problems of the included products. One problem has different signatures under
- * different workloads, and a swarm may choose any workload, so name all that the system has.
+ * different workloads, and a swarm may choose any workload, so each list covers them all. test/products/signatures.slow.test.ts
+ * plants each cause in a store, and compares what the workloads report with these lists.
  */
 
 /** The signatures of a system that does not work again after the faults. Which one applies depends on what it did before. */
@@ -25,37 +26,41 @@ const CYCLES = ['G0', 'G1c', 'G-single-item', 'G-nonadjacent-item', 'G2-item'].f
   `${cycle}-realtime`,
 ]);
 
-/** Returns a function that lists signatures, given the check and the kinds of anomaly for each workload. */
-const signaturesFrom =
-  <Workload extends string>(
-    table: Readonly<Record<Workload, readonly [check: string, ...kinds: string[]]>>,
-  ) =>
-  (...workloads: readonly Workload[]): string[] =>
-    workloads.flatMap((workload) => {
-      const [check, ...kinds] = table[workload];
-      return kinds.map((kind) => `${workload}/${check}/${kind}`);
-    });
+/** The cycles that a read from an old snapshot can cause. Without the order of processes and of real time, they are legal. */
+const STALE_CYCLES = CYCLES.filter((cycle) => /-item-/.test(cycle));
 
-/** Returns the signatures by which these workloads show that acknowledged writes were lost. */
-export const lostWritesIn = signaturesFrom({
-  register: ['linearizable', 'stale read', 'lost write', 'lost update', 'not linearizable'],
-  set: ['set-full', 'lost', 'stale'],
-  queue: ['linearizable', 'lost', 'taken twice', 'not empty', 'out of order', 'not linearizable'],
-  'list-append': ['*', 'incompatible order', 'lost update', ...CYCLES],
-  predicates: ['*', 'phantom'],
-  counter: ['counter bounds', 'lost update'],
-  'unique-ids': ['unique ids', 'duplicate id'],
-  bank: ['*', 'impossible balances'],
+/** Returns the signatures of a table that lists the kinds of anomaly for each workload, whichever check finds them. */
+const signaturesFrom = (table: Readonly<Record<string, readonly string[]>>): readonly string[] =>
+  Object.entries(table).flatMap(([workload, kinds]) => kinds.map((kind) => `${workload}/*/${kind}`));
+
+/** The signatures that show that acknowledged writes were lost. A lost dequeue shows as a second delivery. */
+export const LOST_WRITES = signaturesFrom({
+  register: ['stale read', 'lost write', 'lost update', 'not linearizable'],
+  set: ['lost', 'stale'],
+  queue: ['lost', 'taken twice', 'duplicated', 'not empty', 'out of order', 'not linearizable'],
+  redelivery: ['lost', 'not redelivered', 'delivered after ack'],
+  'list-append': ['incompatible order', 'lost update', ...CYCLES],
+  predicates: ['phantom', 'lost update', ...CYCLES],
+  counter: ['lost update'],
+  'unique-ids': ['duplicate id'],
+  bank: ['impossible balances'],
+  sessions: ['missed write', 'overwritten value', 'conflicting orders', 'lost', 'resurrected'],
+  watch: ['skipped event', 'wrong copy', 'watchers disagree', 'lost', 'resurrected'],
 });
 
 /**
- * Returns the signatures by which these workloads show a stale read. A counter that is too low looks the same whether
- * the read was stale or an addition was lost, so only the other workloads can reveal a loss in the same circumstances.
+ * The signatures that show a stale read. A counter that is too low looks the same whether the read was stale or an
+ * addition was lost, so only the other workloads can reveal a loss in the same circumstances. `sessions` is absent,
+ * because a session's guarantees must hold on a stale node too.
  */
-export const staleReadsIn = signaturesFrom({
-  register: ['linearizable', 'stale read'],
-  set: ['set-full', 'stale'],
-  queue: ['linearizable', 'not empty'],
-  'list-append': ['*', 'G-single-item-realtime', 'G-single-item-process'],
-  counter: ['counter bounds', 'lost update'],
+export const STALE_READS = signaturesFrom({
+  register: ['stale read'],
+  set: ['stale'],
+  queue: ['not empty'],
+  'list-append': STALE_CYCLES,
+  counter: ['lost update'],
 });
+
+/** Returns those of the signatures that belong to these workloads. */
+export const inWorkloads = (signatures: readonly string[], ...workloads: readonly string[]): string[] =>
+  signatures.filter((signature) => workloads.some((workload) => signature.startsWith(`${workload}/`)));

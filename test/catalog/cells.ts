@@ -167,7 +167,8 @@ const ACCEPTED: Readonly<Record<Cell['expected'], readonly string[]>> = {
   correct: ['pass'],
 };
 
-async function runCell(cell: Cell, seed: number, rate: number): Promise<Run> {
+/** Runs one simulated test of a cell. */
+export async function runCell(cell: Cell, seed: number, rate: number): Promise<Run> {
   const run = await runTest(await prepareCell(cell, seed, rate), { needsMap: false });
   if (run.failure) throw run.failure;
   return run;

@@ -3,6 +3,7 @@ import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { System } from 'labrys';
 import { entriesOf } from '../../harness/known-problem.ts';
+import { namesOfWorkloads } from '../../harness/plan/plugins.ts';
 import { formsOf } from '../../harness/system.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -25,7 +26,7 @@ test.each(globSync('*/system.ts', { cwd: products }))(
     for (const { signature, reason, issue = '', when = {} } of entriesOf(system.known)) {
       const workload = signature.replace(/( without faults)?\/.*/, '');
       const problems = [
-        !['*', ...workloads].includes(workload) && `there is no workload ${workload}`,
+        !['*', ...workloads, ...namesOfWorkloads()].includes(workload) && `there is no workload ${workload}`,
         !/^\S.*\.$/.test(reason) && 'the reason is not a sentence',
         !isLink(issue) && 'the link is missing or broken',
         signature.split('/').length < 3 &&

@@ -1,5 +1,5 @@
 import type { KnownProblem } from 'labrys';
-import { EXITS, staleReadsIn } from '../../shared/signatures.ts';
+import { EXITS, STALE_READS } from '../../shared/signatures.ts';
 
 const STALE_REGISTERS = ['stale read', 'lost write', 'lost update', 'not linearizable'].map(
   (kind) => `register/linearizable/${kind}`,
@@ -31,7 +31,7 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    signature: staleReadsIn('register', 'set', 'list-append', 'counter'),
+    signature: STALE_READS,
     reason: 'A member that has been paused can answer linearizable reads with stale values.',
     issue: 'https://github.com/etcd-io/etcd/issues/20418',
     when: { versions: ['3.4.23', '3.5.16'], during: ['pause', 'stutter', 'zombie-leader'] },

@@ -33,6 +33,7 @@ export const known: readonly KnownProblem[] = [
     reason:
       'The memory of a server sometimes grows by 60 to 100 MB a second until it is restarted. The cause is unknown.',
     issue: 'docker/products/galera/README.md',
+    when: { message: ['the memory of'] },
   },
   {
     signature: NO_RECOVERY,

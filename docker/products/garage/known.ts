@@ -1,24 +1,15 @@
 import type { KnownProblem } from 'labrys';
+import { NO_RECOVERY } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
-    signature: [
-      '*/recovery',
-      '*/no verdict/recovery',
-      '*/no verdict/could not run',
-      '*/no verdict/errors that no fault explains',
-    ],
+    signature: [...NO_RECOVERY, '*/no verdict/errors that no fault explains'],
     reason: 'After a temporary disk error, a node can fail every request until it is restarted.',
     issue: 'docker/products/garage/README.md#behavior-to-be-aware-of',
     when: { after: ['disk-error', 'disk-full'], message: ['MDB_PANIC'] },
   },
   {
-    signature: [
-      '*/recovery',
-      '*/no verdict/recovery',
-      '*/no verdict/could not run',
-      '*/no verdict/errors that no fault explains',
-    ],
+    signature: [...NO_RECOVERY, '*/no verdict/errors that no fault explains'],
     reason: 'A node does not sync the cluster layout, so a power failure of all nodes can erase it.',
     issue: 'findings/garage-forgotten-layout.sh',
     when: {
@@ -28,7 +19,7 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    signature: ['*/recovery', '*/no verdict/recovery', '*/no verdict/errors that no fault explains'],
+    signature: [...NO_RECOVERY, '*/no verdict/errors that no fault explains'],
     reason: 'A node can close its S3 port and keep running, until it is restarted.',
     issue: 'docker/products/garage/README.md#behavior-to-be-aware-of',
     when: { after: ['out-of-files'], message: ['ECONNREFUSED'], printed: ['API server exited with error'] },

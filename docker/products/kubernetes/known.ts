@@ -1,9 +1,9 @@
 import type { KnownProblem } from 'labrys';
-import { EXITS, staleReadsIn } from '../../shared/signatures.ts';
+import { EXITS, STALE_READS } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
-    signature: staleReadsIn('register', 'set', 'counter'),
+    signature: STALE_READS,
     reason: 'With etcd 3.5.16 or older, a member that has been paused can return stale data.',
     issue: 'https://github.com/etcd-io/etcd/issues/20418',
     when: { during: ['pause', 'stutter', 'zombie-leader'] },

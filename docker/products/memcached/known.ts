@@ -1,8 +1,9 @@
 import type { KnownProblem } from 'labrys';
+import { NO_RECOVERY } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
-    signature: ['*/recovery', '*/no verdict/recovery'],
+    signature: NO_RECOVERY,
     reason: 'A server that could not accept a connection may never accept one again.',
     issue: 'docker/products/memcached/README.md#known-problems',
     when: { after: ['out-of-files'], message: ['accept4()'] },

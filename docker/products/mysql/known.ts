@@ -1,9 +1,9 @@
 import type { KnownProblem } from 'labrys';
-import { evenWithoutFaults, NO_RECOVERY, staleReadsIn } from '../../shared/signatures.ts';
+import { evenWithoutFaults, inWorkloads, NO_RECOVERY, STALE_READS } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
-    signature: staleReadsIn('register', 'set', 'list-append', 'counter'),
+    signature: STALE_READS,
     reason: 'A restarted server returns stale data until it has rejoined its group.',
     issue: 'findings/mysql-reads-before-joining.sh',
     when: {
@@ -20,7 +20,7 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    signature: evenWithoutFaults(...staleReadsIn('register', 'set')),
+    signature: evenWithoutFaults(...inWorkloads(STALE_READS, 'register', 'set')),
     reason: 'A secondary can show a write while the primary is still committing it.',
     issue: 'findings/mysql-secondary-ahead.sh',
     // The stale read contradicts another read, and not an acknowledged write.

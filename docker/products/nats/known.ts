@@ -1,5 +1,5 @@
 import type { KnownProblem } from 'labrys';
-import { evenWithoutFaults, lostWritesIn } from '../../shared/signatures.ts';
+import { evenWithoutFaults, LOST_WRITES } from '../../shared/signatures.ts';
 
 const NO_RECOVERY = ['*/recovery/no recovery', '*/no verdict/recovery', '*/no verdict/could not run'];
 const kindsOf = (check: string, ...kinds: readonly string[]): readonly string[] =>
@@ -7,13 +7,10 @@ const kindsOf = (check: string, ...kinds: readonly string[]): readonly string[] 
 
 /** The signatures by which the workloads show that a replica lacks messages. */
 const LOSSES = [
-  ...lostWritesIn('register', 'set', 'unique-ids'),
+  ...LOST_WRITES,
   ...kindsOf('log/log', 'lost entry', 'skipped entry', 'inconsistent offset'),
   ...kindsOf('log/convergence', 'lost', 'diverged'),
-  ...kindsOf('watch/watches', 'wrong copy', 'skipped event', 'watchers disagree'),
-  ...kindsOf('watch/convergence', 'lost', 'resurrected', 'diverged'),
-  'queue/total queue/lost',
-  ...kindsOf('redelivery/redelivery', 'lost', 'not redelivered'),
+  'watch/convergence/diverged',
 ];
 /** The signatures by which they show that a replica has a message twice, or at another position than the others. */
 const REPETITIONS = [
@@ -21,8 +18,6 @@ const REPETITIONS = [
   ...kindsOf('log/log', 'duplicate entry', 'reordered entries'),
   ...kindsOf('log/convergence', 'duplicated', 'reordered'),
   ...kindsOf('watch/watches', 'repeated event', 'reordered event'),
-  'queue/total queue/duplicated',
-  'redelivery/redelivery/delivered after ack',
 ];
 const POWER_FAILURES = ['power-failure', 'torn-writes', 'lost-names'];
 const DESTROYED_STREAM = {

@@ -1,11 +1,12 @@
 import type { KnownProblem } from 'labrys';
-import { EXITS } from '../../shared/signatures.ts';
+import { EXITS, NO_RECOVERY } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
     signature: [
       'counter/counter bounds/surplus update',
       'set/set-full/duplicated',
+      'list-append/*/duplicate elements',
       ...['aborted read', 'stale read', 'lost write', 'not linearizable'].map(
         (kind) => `register/linearizable/${kind}`,
       ),
@@ -25,7 +26,7 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    signature: ['*/recovery', '*/no verdict/recovery'],
+    signature: NO_RECOVERY,
     reason: 'After a failed write, a server leaves the cluster until it is restarted.',
     issue: 'docker/products/ovsdb/README.md#a-server-rejects-its-log-after-failed-writes',
     when: { after: ['disk-error', 'disk-full'], message: ['entering failure mode due to I/O error'] },

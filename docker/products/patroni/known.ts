@@ -1,5 +1,6 @@
 import type { KnownProblem } from 'labrys';
-import { CAUSAL_ANOMALIES, lostWritesIn, staleReadsIn } from '../../shared/signatures.ts';
+import { EXITS, inWorkloads, LOST_WRITES, NO_RECOVERY, STALE_READS } from '../../shared/signatures.ts';
+import { serverProblems } from '../postgresql/known.ts';
 
 /** A running primary prints this when it finds that another node has its lock. */
 const LOST_LOCK = 'Demoting self (immediate-nolock)';
@@ -11,22 +12,23 @@ const TWO_TIMELINES = {
 };
 
 export const known: readonly KnownProblem[] = [
+  ...serverProblems,
   {
-    signature: staleReadsIn('register', 'set', 'list-append', 'counter'),
+    signature: STALE_READS,
     reason:
       'Without a watchdog, a primary that has been replaced serves stale reads until Patroni shuts it down.',
     issue: 'https://patroni.readthedocs.io/en/latest/watchdog.html',
     when: { during: ['leader change'] },
   },
   {
-    signature: [...CAUSAL_ANOMALIES, 'sessions/convergence/lost', 'sessions/convergence/resurrected'],
+    signature: inWorkloads(LOST_WRITES, 'sessions'),
     reason:
       'A new primary advances past the log position of a session even if a failover has lost that session’s write.',
     issue: 'docs/results/session-guarantees.md',
     when: { during: ['leader change'], options: { replication: ['asynchronous'] } },
   },
   {
-    signature: ['*/recovery', '*/no verdict/recovery'],
+    signature: NO_RECOVERY,
     reason:
       'If a paused primary takes the leader lock back, the standbys cannot follow it, and synchronous commits block.',
     issue: 'https://github.com/patroni/patroni/pull/2689',
@@ -37,7 +39,7 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    signature: ['*/crash', '*/recovery', '*/no verdict/recovery'],
+    signature: EXITS,
     ...TWO_TIMELINES,
     when: {
       versions: ['3.0.2'],
@@ -47,22 +49,13 @@ export const known: readonly KnownProblem[] = [
   },
   {
     // The node's last output may consist only of Patroni's messages.
-    signature: ['*/recovery', '*/no verdict/recovery'],
+    signature: NO_RECOVERY,
     ...TWO_TIMELINES,
     when: { versions: ['3.0.2'], printed: REPLAY_PANICS },
   },
   // A successor that has a fault of its own may never notice that it has lost the lock.
   ...[{ printed: [LOST_LOCK] }, { after: ['pause', 'zombie-leader'] }].map((evidence) => ({
-    signature: lostWritesIn(
-      'register',
-      'set',
-      'queue',
-      'counter',
-      'unique-ids',
-      'list-append',
-      'bank',
-      'predicates',
-    ),
+    signature: LOST_WRITES,
     reason:
       'A primary that was paused or isolated can take the leader lock back from its successor, whose acknowledged writes are then lost.',
     issue: 'https://github.com/patroni/patroni/pull/2689',
@@ -87,7 +80,7 @@ export const known: readonly KnownProblem[] = [
     when: { printed: ['database system was interrupted; last known up'] },
   },
   {
-    signature: ['*/recovery', '*/no verdict/recovery'],
+    signature: NO_RECOVERY,
     reason: 'A standby that was killed around a change of timeline can reject its own log at every start.',
     issue: 'docker/products/patroni/README.md#known-problems',
     when: { message: ['but previous recovered WAL file came from timeline'] },

@@ -1,6 +1,8 @@
 import type { KnownProblem } from 'labrys';
+import { serverProblems } from '../postgresql/known.ts';
 
 export const known: readonly KnownProblem[] = [
+  ...serverProblems,
   {
     signature: '*/jobs/reordered jobs',
     reason: 'A strict FIFO queue runs the jobs of one batch in random order.',

@@ -1,6 +1,17 @@
 import type { KnownProblem } from 'labrys';
 import { evenWithoutFaults, NO_RECOVERY } from '../../shared/signatures.ts';
 
+/** The problems that every system with a PostgreSQL server can have, whichever statements it sends. */
+export const serverProblems: readonly KnownProblem[] = [
+  {
+    signature: '*/crash',
+    reason:
+      'A backend can crash with a segmentation fault after the server has failed to extend its shared memory.',
+    issue: 'docker/products/postgresql/README.md#known-problems',
+    when: { message: ['signal 11'], printed: ['could not resize shared memory segment'] },
+  },
+];
+
 export const known: readonly KnownProblem[] = [
   {
     signature: evenWithoutFaults('predicates/*/phantom'),
@@ -8,13 +19,7 @@ export const known: readonly KnownProblem[] = [
     issue: 'findings/postgresql-gist-write-skew.sh',
     when: { options: { isolation: ['serializable'] }, forms: ['by-gist', 'by-r-tree'] },
   },
-  {
-    signature: '*/crash',
-    reason:
-      'A backend can crash with a segmentation fault after the server has failed to extend its shared memory.',
-    issue: 'docker/products/postgresql/README.md#known-problems',
-    when: { versions: ['15'], message: ['signal 11'], printed: ['could not resize shared memory segment'] },
-  },
+  ...serverProblems,
   {
     signature: ['*/errors of the system/forbidden error', '*/stored data', ...NO_RECOVERY],
     reason:

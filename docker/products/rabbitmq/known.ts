@@ -1,5 +1,5 @@
 import type { KnownProblem } from 'labrys';
-import { EXITS, lostWritesIn, NO_RECOVERY } from '../../shared/signatures.ts';
+import { EXITS, LOST_WRITES, NO_RECOVERY } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
@@ -24,7 +24,7 @@ export const known: readonly KnownProblem[] = [
     when: { after: ['power-failure', 'torn-writes', 'lost-names'], message: ['not_a_dets_file'] },
   },
   {
-    signature: lostWritesIn('queue'),
+    signature: LOST_WRITES,
     reason:
       'A node does not sync the directory of its write-ahead log, so a power failure can lose confirmed messages.',
     issue: 'docker/products/rabbitmq/README.md#known-problems',

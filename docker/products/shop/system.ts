@@ -3,6 +3,7 @@ import orders from 'labrys/workloads/orders';
 import { kitClient, kitSystem } from 'labrys/kit/system';
 import orderServices from '../../protocols/order-services/system.ts';
 import { OF_NODE } from '../../shared/fail-stops.ts';
+import { serverProblems } from '../postgresql/known.ts';
 import postgresql from '../postgresql/system.ts';
 import { serverCommand, serverConfig } from '../redis/config.ts';
 import { sendOnce } from '../redis/connection.ts';
@@ -28,6 +29,7 @@ const { 'gives-up': _, ...bugs } = orderServices.bugs ?? {};
 /** The same application as `order-services`, but with a real database and a real message broker. */
 export default defineSystem({
   name: 'shop',
+  known: serverProblems,
   about:
     'an order system made of several services, on PostgreSQL and Redis streams, using an outbox, messages, TCC or sagas',
   size: QUEUE,

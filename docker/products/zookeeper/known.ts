@@ -1,14 +1,11 @@
 import type { KnownProblem } from 'labrys';
-import { EXITS, lostWritesIn, staleReadsIn } from '../../shared/signatures.ts';
+import { EXITS, LOST_WRITES, STALE_READS } from '../../shared/signatures.ts';
 
-const LOSSES = [
-  ...lostWritesIn('register', 'set', 'queue', 'counter', 'unique-ids'),
-  '*/stored data/wrong stored data',
-];
+const LOSSES = [...LOST_WRITES, '*/stored data/wrong stored data', '*/convergence/diverged'];
 
 export const known: readonly KnownProblem[] = [
   {
-    signature: staleReadsIn('register', 'set', 'queue', 'counter'),
+    signature: STALE_READS,
     reason:
       'A leader that has been replaced responds to `sync` without consulting a majority, so the next read can be stale.',
     issue: 'https://issues.apache.org/jira/browse/ZOOKEEPER-1675',
