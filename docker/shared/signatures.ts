@@ -10,6 +10,9 @@ export const NO_RECOVERY = ['*/recovery', '*/no verdict/recovery', '*/no verdict
 /** The signatures of a node that exits by itself. Which one applies depends on when it does. */
 export const EXITS = ['*/crash', ...NO_RECOVERY];
 
+/** The faults that discard what a node has not synced, for the conditions `after` and `during`. */
+export const POWER_FAILURES = ['power-failure', 'torn-writes', 'lost-names'];
+
 /** Adds the signatures that the same anomalies have in a test without faults. Each signature must begin with a workload. */
 export const evenWithoutFaults = (...signatures: readonly string[]): string[] =>
   signatures.flatMap((signature) => [signature, signature.replace('/', ' without faults/')]);

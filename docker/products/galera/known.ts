@@ -1,5 +1,5 @@
 import type { KnownProblem } from 'labrys';
-import { NO_RECOVERY } from '../../shared/signatures.ts';
+import { NO_RECOVERY, POWER_FAILURES } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
@@ -43,7 +43,7 @@ export const known: readonly KnownProblem[] = [
     when: {
       options: { partitions: ['hash'] },
       message: ['Failed to read from the .par file'],
-      after: ['power-failure', 'torn-writes', 'lost-names'],
+      after: POWER_FAILURES,
     },
   },
 ];

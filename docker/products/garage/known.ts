@@ -1,7 +1,14 @@
 import type { KnownProblem } from 'labrys';
-import { NO_RECOVERY } from '../../shared/signatures.ts';
+import { LOST_WRITES, NO_RECOVERY, POWER_FAILURES } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
+  {
+    signature: LOST_WRITES,
+    reason:
+      'Even with `metadata_fsync`, LMDB does not sync its latest commit, so a power failure of a majority can undo the last acknowledged write.',
+    issue: 'docker/products/garage/README.md#behavior-to-be-aware-of',
+    when: { during: POWER_FAILURES },
+  },
   {
     signature: [...NO_RECOVERY, '*/no verdict/errors that no fault explains'],
     reason: 'After a temporary disk error, a node can fail every request until it is restarted.',
@@ -14,7 +21,7 @@ export const known: readonly KnownProblem[] = [
     issue: 'findings/garage-forgotten-layout.sh',
     when: {
       options: { installation: ['fresh'] },
-      after: ['power-failure', 'torn-writes', 'lost-names'],
+      after: POWER_FAILURES,
       message: ['Layout not ready', 'it has lost the layout of the cluster'],
     },
   },

@@ -35,7 +35,7 @@ export default defineSystem({
       choices: ['consistent', 'degraded', 'dangerous'],
     },
     fsync: {
-      about: 'whether data and metadata are synced before a write is acknowledged; Garage’s default is no',
+      about: 'whether data_fsync and metadata_fsync are set; Garage’s default is no',
       default: 'yes',
       choices: ['yes', 'no'],
     },

@@ -1,5 +1,5 @@
 import type { KnownProblem } from 'labrys';
-import { evenWithoutFaults, LOST_WRITES } from '../../shared/signatures.ts';
+import { evenWithoutFaults, LOST_WRITES, POWER_FAILURES } from '../../shared/signatures.ts';
 
 const NO_RECOVERY = ['*/recovery/no recovery', '*/no verdict/recovery', '*/no verdict/could not run'];
 const kindsOf = (check: string, ...kinds: readonly string[]): readonly string[] =>
@@ -19,7 +19,6 @@ const REPETITIONS = [
   ...kindsOf('log/convergence', 'duplicated', 'reordered'),
   ...kindsOf('watch/watches', 'repeated event', 'reordered event'),
 ];
-const POWER_FAILURES = ['power-failure', 'torn-writes', 'lost-names'];
 const DESTROYED_STREAM = {
   reason: 'A stream is synced to disk only every two minutes, so a power failure can destroy it.',
   issue: 'https://jepsen.io/analyses/nats-2.12.1',

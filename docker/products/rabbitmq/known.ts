@@ -1,5 +1,5 @@
 import type { KnownProblem } from 'labrys';
-import { EXITS, LOST_WRITES, NO_RECOVERY } from '../../shared/signatures.ts';
+import { EXITS, LOST_WRITES, NO_RECOVERY, POWER_FAILURES } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
@@ -7,7 +7,7 @@ export const known: readonly KnownProblem[] = [
     reason:
       'A node does not sync its feature flags, so it fails to start after a power failure soon after its first start.',
     issue: 'docs/results/bugs-found.md#new',
-    when: { after: ['power-failure', 'torn-writes', 'lost-names'], message: ['case_clause,{ok,[]}'] },
+    when: { after: POWER_FAILURES, message: ['case_clause,{ok,[]}'] },
   },
   {
     signature: EXITS,
@@ -21,7 +21,7 @@ export const known: readonly KnownProblem[] = [
     reason:
       'A power failure can destroy a DETS table, probably because Erlang does not sync a table that it has repaired, and the node then fails to start.',
     issue: 'findings/dets-repair-without-sync.sh',
-    when: { after: ['power-failure', 'torn-writes', 'lost-names'], message: ['not_a_dets_file'] },
+    when: { after: POWER_FAILURES, message: ['not_a_dets_file'] },
   },
   {
     signature: LOST_WRITES,

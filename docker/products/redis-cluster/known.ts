@@ -1,5 +1,5 @@
 import type { KnownProblem } from 'labrys';
-import { EXITS } from '../../shared/signatures.ts';
+import { EXITS, POWER_FAILURES } from '../../shared/signatures.ts';
 import { failoverProblems } from '../redis/known.ts';
 
 export const known: readonly KnownProblem[] = [
@@ -11,7 +11,7 @@ export const known: readonly KnownProblem[] = [
     issue: 'https://github.com/redis/redis/pull/10924',
     when: {
       versions: ['7.0'],
-      after: ['power-failure', 'torn-writes', 'lost-names'],
+      after: POWER_FAILURES,
       message: ['corrupted cluster config file'],
     },
   },

@@ -1,5 +1,5 @@
 import type { KnownProblem } from 'labrys';
-import { EXITS, LOST_WRITES, STALE_READS } from '../../shared/signatures.ts';
+import { EXITS, LOST_WRITES, POWER_FAILURES, STALE_READS } from '../../shared/signatures.ts';
 
 const LOSSES = [...LOST_WRITES, '*/stored data/wrong stored data', '*/convergence/diverged'];
 
@@ -62,7 +62,7 @@ export const known: readonly KnownProblem[] = [
       'A server does not sync its snapshots, so it may never start again after a power failure soon after its first start.',
     issue: 'docs/results/bugs-found.md#new',
     when: {
-      after: ['power-failure', 'torn-writes', 'lost-names'],
+      after: POWER_FAILURES,
       message: ['No snapshot found', 'Unable to load database on disk'],
     },
   },
