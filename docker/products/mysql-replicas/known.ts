@@ -1,5 +1,5 @@
 import type { KnownProblem } from 'labrys';
-import { CAUSAL_ANOMALIES } from '../../shared/signatures.ts';
+import { CAUSAL_ANOMALIES, NO_RECOVERY } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
@@ -14,5 +14,12 @@ export const known: readonly KnownProblem[] = [
       'A primary that has lost the name of its newest binary log reuses a GTID, and the replicas then skip that transaction.',
     issue: 'docker/products/mysql-replicas/README.md#known-problems',
     when: { after: ['lost-names'] },
+  },
+  {
+    signature: NO_RECOVERY,
+    reason:
+      'A primary that has lost the name of its newest binary log cannot send those transactions to a replica that lacks them.',
+    issue: 'docker/products/mysql-replicas/README.md#known-problems',
+    when: { after: ['lost-names'], message: ['because the source purged required binary logs'] },
   },
 ];

@@ -41,6 +41,14 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
+    signature: [...NO_RECOVERY, '*/no verdict/longest time without an acknowledged write'],
+    reason:
+      'A node whose write-ahead log fails repeatedly stops serving its quorum queues, but keeps running.',
+    issue: 'docker/products/rabbitmq/README.md#known-problems',
+    // Erlang names this supervisor when the processes that write the log have failed too often.
+    when: { after: ['disk-error', 'disk-full', 'out-of-files'], printed: ['supervisor: {local,ra_log_sup}'] },
+  },
+  {
     signature: '*/no verdict/longest time without an acknowledged write',
     reason: 'A full disk raises an alarm that blocks all publishers, and the alarm outlasts the fault.',
     issue: 'https://www.rabbitmq.com/docs/disk-alarms',
