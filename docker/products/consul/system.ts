@@ -1,6 +1,7 @@
 import { type SystemContext, deadline, defineSystem, type Member, type Node } from 'labrys';
 import { OF_HASHICORP_RAFT } from '../../shared/fail-stops.ts';
 import { debianImage } from '../../shared/install/debian-image.ts';
+import { installationOption, syncInstallation } from '../../shared/install/installation.ts';
 import { leadersAmong } from '../../shared/clients/http-api.ts';
 import { ConsulApi } from './api.ts';
 import { clients } from './clients.ts';
@@ -37,6 +38,7 @@ export default defineSystem({
       about: 'the multiplier for Raft’s timeouts: 1 is meant for production, and 5 is Consul’s default',
       default: '1',
     },
+    installation: installationOption,
   },
   recipe: (self, members, { options }) => ({
     command: ['consul', 'agent', '-config-file', `${self.data}/consul.json`],
@@ -63,6 +65,7 @@ export default defineSystem({
     if (!Servers.some((server) => server.Node === node.name && server.Voter))
       throw new Error('Autopilot has not made it a voter yet');
   },
+  setup: syncInstallation,
   version: async (node, context) => (await get<Agent>(node, 'agent/self', context)).Config.Version,
   /**
    * Finds the leader in the Raft configuration. The endpoint `agent/self` would also report the term, but a new leader

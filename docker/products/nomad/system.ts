@@ -1,15 +1,18 @@
 import { defineSystem, type Member, type Node, parseAddress, type SystemContext } from 'labrys';
 import { OF_HASHICORP_RAFT } from '../../shared/fail-stops.ts';
 import { condaVersions } from '../../shared/install/conda-versions.ts';
+import { installationOption, syncInstallation } from '../../shared/install/installation.ts';
 import { askerOf, eventually, leadersAmong } from '../../shared/clients/http-api.ts';
 import { NOMAD } from './api.ts';
 import { clients } from './clients.ts';
+import { known } from './known.ts';
 
 const versions = condaVersions('nomad', '1.11.3');
 const ask = askerOf(NOMAD);
 
 export default defineSystem({
   name: 'nomad',
+  known,
   about: 'Nomad servers, with Raft-replicated variables and their locks',
   rate: 100,
   readySeconds: 60,
@@ -28,6 +31,7 @@ export default defineSystem({
       default: 'cas',
       choices: ['cas', 'plain'],
     },
+    installation: installationOption,
     version: versions.option,
   },
   recipe: (self, members, settings) => ({
@@ -45,11 +49,13 @@ export default defineSystem({
     await ask(node, context, '/v1/var/ready', { method: 'PUT', json: { Items: { node: node.name } } });
   },
   version: async (node, context) => (await agentAt(node, context)).config.Version.Version,
-  setup: (nodes, context) =>
-    eventually(context, 'all servers vote', async () => {
+  async setup(nodes, context) {
+    await eventually(context, 'all servers vote', async () => {
       const { Servers } = await ask<Raft>(nodes[0] as Node, context, '/v1/operator/raft/configuration');
       return Servers.filter(({ Voter }) => Voter).length === nodes.length;
-    }),
+    });
+    await syncInstallation(nodes, context);
+  },
   // Autopilot removes servers that have failed, so a majority of the nodes need not be a majority of the voters.
   progress: 'none',
   leaders: (nodes, context) =>

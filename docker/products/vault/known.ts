@@ -7,6 +7,6 @@ export const known: readonly KnownProblem[] = [
     reason:
       'A node that loses its unsynced directory entries soon after it has joined forgets that it was initialized.',
     issue: 'docker/products/vault/README.md#behavior-to-be-aware-of',
-    when: { after: ['lost-names'], message: ['not initialized'] },
+    when: { options: { installation: ['fresh'] }, after: ['lost-names'], message: ['not initialized'] },
   },
 ];

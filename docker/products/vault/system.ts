@@ -2,6 +2,7 @@ import { clientsOn, defineSystem, type Member, type Node, type Settings, type Sy
 import set from 'labrys/workloads/set';
 import { OF_HASHICORP_RAFT } from '../../shared/fail-stops.ts';
 import { condaVersions } from '../../shared/install/conda-versions.ts';
+import { installationOption, syncInstallation } from '../../shared/install/installation.ts';
 import { askerOf, eventually, leadersAmong } from '../../shared/clients/http-api.ts';
 import { counterOn, registerOn } from '../../shared/clients/versioned-store.ts';
 import { Secrets, TOKEN, VAULT, vaultStore } from './api.ts';
@@ -46,6 +47,7 @@ export default defineSystem({
       default: 'once',
       choices: ['once', 'repeated'],
     },
+    installation: installationOption,
     version: versions.option,
   },
   recipe: (self, members, settings) => ({
@@ -85,6 +87,7 @@ export default defineSystem({
       await eventually(context, `${node.name} stores secrets`, () =>
         ask(node, context, '/v1/kv/data/ready', { json: { data: {} } }),
       );
+    await syncInstallation(nodes, context);
   },
   leaders: (nodes, context) =>
     leadersAmong(
