@@ -121,6 +121,7 @@ export default defineSystem({
     context.settings.options['mode'] === 'single-primary'
       ? await leadersAmong(nodes, async (node) => (await memberAt(node, context)).role === 'PRIMARY')
       : [],
+  intolerantOf: ({ mode }) => (mode === 'single-primary' ? [] : ['leaders']),
   // With several primaries, the commands are skipped, because Group Replication cannot alter a table on one server while
   // clients write to it on another.
   admin: adminOf(ADMIN, { atLeader: true }),
