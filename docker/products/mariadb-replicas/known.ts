@@ -34,6 +34,16 @@ export const known: readonly KnownProblem[] = [
     when: { ...BINLOG_FAILED, message: ['out-of-order sequence number with existing GTID'] },
   },
   {
+    signature: NO_RECOVERY,
+    reason:
+      'A server that has failed to open a relay log or a binary log stops logging until it is restarted.',
+    issue: 'docker/products/mariadb-replicas/README.md#known-problems',
+    when: {
+      after: ['out-of-files', 'disk-error', 'disk-full'],
+      printed: ['Turning logging off for the whole duration'],
+    },
+  },
+  {
     signature: '*/crash',
     reason: 'A server can have a segmentation fault after it has failed to allocate memory.',
     issue: 'docker/products/mariadb-replicas/README.md#known-problems',

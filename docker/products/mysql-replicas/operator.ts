@@ -1,4 +1,4 @@
-import type { Node, SystemContext } from 'labrys';
+import { deadline, type Node, type SystemContext } from 'labrys';
 import { connectTo, type MysqlProduct } from '../../shared/mysql/mysql-session.ts';
 import { WAIT_MS } from '../../shared/clients/session-tokens.ts';
 import type { Query } from '../../shared/sql/sql-session.ts';
@@ -16,6 +16,8 @@ const CATCH_UP_MS = 3_000;
  * sessions time to observe the effects of the failover.
  */
 const BETWEEN_FAILOVERS_MS = 3_000;
+/** How long the operator works on one server. It attends to one at a time, so a server that hangs would block the others. */
+const PER_SERVER_MS = 15_000;
 /**
  * An offset that is added to a server's `server_id` while it is the primary. A replica skips transactions that are
  * tagged with its own `server_id`. Without the offset, a former primary would therefore skip its own earlier writes
@@ -189,7 +191,9 @@ export class Operator {
     await node.exec?.(['sync', 'database'], signal);
   }
 
-  async #at<T>(node: Node, { signal }: SystemContext, act: (query: Query) => Promise<T>): Promise<T> {
+  async #at<T>(node: Node, context: SystemContext, act: (query: Query) => Promise<T>): Promise<T> {
+    using limit = deadline(context.time, PER_SERVER_MS, context.signal);
+    const { signal } = limit;
     const session = await connectTo(ADMIN, node, { options: {} }, signal);
     try {
       return await act((sql, values = []) => session.query(sql, values, signal));
