@@ -168,11 +168,3 @@ test.each<readonly [Partial<Fault>, Given, boolean]>([
     expect([1, 2, 3, 4, 5, 6].every(hasLongFault)).toBe(expected);
   },
 );
-
-test('no fault aims at a leader that the system does not have with these options', () => {
-  const aimsAtLeader = (system: Partial<System>): boolean =>
-    planOf({ system: { leaders: async () => [], ...system }, options: { time: 200_000 } }).faults.some(
-      ({ variant }) => variant === 'leader',
-    );
-  expect([aimsAtLeader({}), aimsAtLeader({ intolerantOf: ['leaders'] })]).toEqual([true, false]);
-});

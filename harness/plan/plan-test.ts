@@ -62,7 +62,7 @@ export function planTest(test: TestSelection): Plan {
     time,
     faults: possible,
     oneByOne: faults.oneByOne,
-    hasLeader: system.leaders !== undefined && !intolerancesOf(system, settings.options).includes('leaders'),
+    hasLeader: system.leaders !== undefined,
     quorum: quorumOf(test),
     outages: hasOutages(test),
     requires: {

@@ -221,3 +221,18 @@ test('a system may need every node', async () => {
     expect(drawn).not.toContain('shifting-majorities');
   }
 });
+
+test('no fault aims at a leader that the system does not have with these options', async () => {
+  const planOf = async (service: string, nemesis: string) =>
+    (
+      await prepare(
+        'locks',
+        { nemesis, time: 200_000, seed: 1, options: { service } },
+        { checkMachine: false },
+      )
+    ).plan;
+  const aimsAtLeader = async (service: string): Promise<boolean> =>
+    (await planOf(service, 'kill')).faults.some(({ variant }) => variant === 'leader');
+  expect([await aimsAtLeader('etcd'), await aimsAtLeader('redlock')]).toEqual([true, false]);
+  await expect(planOf('redlock', 'kill:leader')).rejects.toThrow(UsageError);
+});

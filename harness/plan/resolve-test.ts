@@ -3,7 +3,7 @@ import { UsageError } from '../errors.ts';
 import type { Project } from '../provision/docker/compose/project.ts';
 import type { RuntimeName } from '../runtime.ts';
 import { usesImages } from '../settings.ts';
-import { quorumNeededBy, type Settings, type System } from '../system.ts';
+import { intolerancesOf, quorumNeededBy, type Settings, type System } from '../system.ts';
 import { needsImage } from './check-recipes.ts';
 import { addSecretsOfTest, wordsOf } from './command-line.ts';
 import { withRuntimeOf } from './compose/compose-file.ts';
@@ -65,7 +65,7 @@ export async function resolveTest(specifier: string, requested: TestOptions): Pr
     });
   const test = {
     specifier,
-    system,
+    system: withoutAbsentLeaders(system, chosen.options),
     project,
     options,
     role,
@@ -76,6 +76,13 @@ export async function resolveTest(specifier: string, requested: TestOptions): Pr
   const resolved = runtime === 'vm' ? inGuest(test) : test;
   requireEffectiveOptions(resolved);
   return resolved;
+}
+
+/** Removes `leaders` from a system that has none with these options. See {@link System.intolerantOf}. */
+function withoutAbsentLeaders(system: System, options: Settings['options']): System {
+  if (!intolerancesOf(system, options).includes('leaders')) return system;
+  const { leaders: _, ...rest } = system;
+  return rest;
 }
 
 /** Rejects a recorded command in which a secret was masked, because it would run a different test. */

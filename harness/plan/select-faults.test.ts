@@ -77,7 +77,6 @@ test('scenarios that replace the leader need one that is not fixed', async () =>
       fault.needsFeatures?.includes('leaders'),
     );
   expect([await replacesLeader({}), await replacesLeader({ fixedLeader: true })]).toEqual([true, false]);
-  expect(await replacesLeader({ intolerantOf: ['leaders'] })).toBe(false);
 });
 
 test('with monotonic leases, a swarm changes only the wall clock, unless the system does not tolerate that', async () => {

@@ -30,8 +30,6 @@ export async function supportedFaults(
     if (runtime.capabilities.has(need)) whyUnavailable.set(need, await runtime.whyUnavailable?.(need));
   const members = new Map<string | undefined, string>();
   const lacking = (member: string, reason: string): string => (members.set(reason, member), reason);
-  const hasElections =
-    system.leaders !== undefined && !system.fixedLeader && !intolerantOf.includes('leaders');
   const why = (fault: Fault): string | undefined => {
     const { works, detail } = supportOf(fault, runtime);
     if (!works) return detail;
@@ -41,11 +39,9 @@ export async function supportedFaults(
     if (fault.forSimulation && runtime.name !== 'sim')
       return 'intended for the simulation; request it by name';
     const isPaced = fault.pacedByElections && runtime.name !== 'sim';
-    if (isPaced && !fault.needsFeatures?.length && !hasElections)
+    if (isPaced && !fault.needsFeatures?.length && (system.leaders === undefined || system.fixedLeader))
       return `timed by elections, which ${system.name} does not have; request it by name`;
-    if (
-      [fault.name, ...fault.needs, ...(fault.needsFeatures ?? [])].some((one) => intolerantOf.includes(one))
-    )
+    if ([fault.name, ...fault.needs].some((one) => intolerantOf.includes(one)))
       return `${system.name} or its workload is not designed to tolerate it; request it by name`;
     if (fault.forQuorums && progress === 'none')
       return lacking('progress', `${system.name} does not promise \`progress\`; request it by name`);
