@@ -5,9 +5,9 @@ export const known: readonly KnownProblem[] = [
   {
     signature: LOST_WRITES,
     reason:
-      'Even with `metadata_fsync`, LMDB does not sync its latest commit, so a power failure of a majority can undo the last acknowledged write.',
+      'Even with `metadata_fsync`, LMDB does not sync its latest commit, so a power failure can undo the last acknowledged write.',
     issue: 'docker/products/garage/README.md#behavior-to-be-aware-of',
-    when: { during: POWER_FAILURES },
+    when: { options: { consistency: ['consistent'] }, during: POWER_FAILURES },
   },
   {
     signature: [...NO_RECOVERY, '*/no verdict/errors that no fault explains'],

@@ -144,7 +144,7 @@ export class Operator {
 
   #repair(node: Node, context: SystemContext): Promise<string | undefined> {
     const number = this.#nodes.indexOf(node) + 1;
-    return this.#at(node, context, async (query) => {
+    return this.#at(node, context, async (query, signal) => {
       if (node === this.#primary) {
         if (await isWritable(query)) return undefined;
         await detach(query, PRIMARY_IDS + number);
@@ -157,7 +157,7 @@ export class Operator {
       const isUninformed = this.#uninformed.has(node);
       if (isUninformed) {
         await detach(query, number);
-        if (this.#diverged.has(node)) await this.#empty(node, query, context.signal);
+        if (this.#diverged.has(node)) await this.#empty(node, query, signal);
         await query(this.#replication.follow(this.#primary.address('sql')));
         this.#diverged.delete(node);
         this.#uninformed.delete(node);
@@ -191,12 +191,16 @@ export class Operator {
     await node.exec?.(['sync', 'database'], signal);
   }
 
-  async #at<T>(node: Node, context: SystemContext, act: (query: Query) => Promise<T>): Promise<T> {
+  async #at<T>(
+    node: Node,
+    context: SystemContext,
+    act: (query: Query, signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
     using limit = deadline(context.time, PER_SERVER_MS, context.signal);
     const { signal } = limit;
     const session = await connectTo(ADMIN, node, { options: {} }, signal);
     try {
-      return await act((sql, values = []) => session.query(sql, values, signal));
+      return await act((sql, values = []) => session.query(sql, values, signal), signal);
     } finally {
       session.close();
     }

@@ -5,9 +5,10 @@ const NO_RECOVERY = ['*/recovery/no recovery', '*/no verdict/recovery', '*/no ve
 const kindsOf = (check: string, ...kinds: readonly string[]): readonly string[] =>
   kinds.map((kind) => `${check}/${kind}`);
 
+const SECOND_DELIVERIES = ['queue/*/duplicated', 'redelivery/*/delivered after ack'];
 /** The signatures by which the workloads show that a replica lacks messages. */
 const LOSSES = [
-  ...LOST_WRITES,
+  ...LOST_WRITES.filter((signature) => !SECOND_DELIVERIES.includes(signature)),
   ...kindsOf('log/log', 'lost entry', 'skipped entry', 'inconsistent offset'),
   ...kindsOf('log/convergence', 'lost', 'diverged'),
   'watch/convergence/diverged',
@@ -18,6 +19,7 @@ const REPETITIONS = [
   ...kindsOf('log/log', 'duplicate entry', 'reordered entries'),
   ...kindsOf('log/convergence', 'duplicated', 'reordered'),
   ...kindsOf('watch/watches', 'repeated event', 'reordered event'),
+  ...SECOND_DELIVERIES,
 ];
 const DESTROYED_STREAM = {
   reason: 'A stream is synced to disk only every two minutes, so a power failure can destroy it.',
@@ -165,7 +167,7 @@ export const known: readonly KnownProblem[] = [
     when: { versions: ['2.9.10'], after: ['partition', 'kill', 'pause'], message: ['moved its watch'] },
   },
   {
-    signature: ['queue/total queue/duplicated', 'redelivery/redelivery/delivered after ack'],
+    signature: SECOND_DELIVERIES,
     reason:
       'A leader confirms an acknowledgment without a majority, so its successor can deliver the message again.',
     issue: 'findings/nats-acknowledged-without-majority.sh',

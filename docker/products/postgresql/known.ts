@@ -1,7 +1,10 @@
 import type { KnownProblem } from 'labrys';
 import { evenWithoutFaults, NO_RECOVERY } from '../../shared/signatures.ts';
 
-/** The problems that every system with a PostgreSQL server can have, whichever statements it sends. */
+/**
+ * The problems that every system with a PostgreSQL 15 server can have, whichever statements it sends. They name no
+ * version, because the other systems report their own.
+ */
 export const serverProblems: readonly KnownProblem[] = [
   {
     signature: '*/crash',
@@ -19,7 +22,7 @@ export const known: readonly KnownProblem[] = [
     issue: 'findings/postgresql-gist-write-skew.sh',
     when: { options: { isolation: ['serializable'] }, forms: ['by-gist', 'by-r-tree'] },
   },
-  ...serverProblems,
+  ...serverProblems.map((problem) => ({ ...problem, when: { ...problem.when, versions: ['15'] } })),
   {
     signature: ['*/errors of the system/forbidden error', '*/stored data', ...NO_RECOVERY],
     reason:
