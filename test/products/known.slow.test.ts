@@ -2,8 +2,8 @@ import { existsSync, globSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { System } from 'labrys';
+import { LOST_WRITES, STALE_READS } from '../../docker/shared/signatures.ts';
 import { entriesOf } from '../../harness/known-problem.ts';
-import { namesOfWorkloads } from '../../harness/plan/plugins.ts';
 import { formsOf } from '../../harness/system.ts';
 
 const root = join(import.meta.dirname, '../..');
@@ -11,6 +11,9 @@ const products = join(root, 'docker/products');
 const faults = new Set(
   globSync('nemesis/{,scenarios/}*.ts', { cwd: root }).map((path) => basename(path, '.ts')),
 ).add('leader change');
+
+/** These signatures cover every workload, including those that a product does not have. */
+const shared = new Set([...LOST_WRITES, ...STALE_READS]);
 
 const isLink = (issue: string): boolean =>
   issue.startsWith('https://') || (issue !== '' && existsSync(join(root, issue.replace(/#.*/, ''))));
@@ -26,7 +29,9 @@ test.each(globSync('*/system.ts', { cwd: products }))(
     for (const { signature, reason, issue = '', when = {} } of entriesOf(system.known)) {
       const workload = signature.replace(/( without faults)?\/.*/, '');
       const problems = [
-        !['*', ...workloads, ...namesOfWorkloads()].includes(workload) && `there is no workload ${workload}`,
+        !shared.has(signature) &&
+          !['*', ...workloads].includes(workload) &&
+          `there is no workload ${workload}`,
         !/^\S.*\.$/.test(reason) && 'the reason is not a sentence',
         !isLink(issue) && 'the link is missing or broken',
         signature.split('/').length < 3 &&
