@@ -106,7 +106,8 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    // A consumer redelivers a message by its sequence number, under which another replica can have one of another queue.
+    // We infer that a consumer redelivers by sequence number. On a replica that has diverged, that number can belong to
+    // a message of another queue.
     signature: ['queue/total queue/unexpected', 'redelivery/redelivery/unexpected'],
     ...DIVERGENCE,
     when: { versions: ['2.9.10', '2.10.27'], during: ['leader change'] },

@@ -21,6 +21,7 @@ test.each([
   const { variations } = system.options?.['random-commands'] ?? {};
   expect(typeof variations === 'function' && variations({ version }).includes('on')).toBe(expected);
 });
+
 test.each([
   ['2.9.10', [], false],
   ['2.10.27', ['always'], true],
