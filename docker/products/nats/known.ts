@@ -1,7 +1,8 @@
 import type { KnownProblem } from 'labrys';
 import { evenWithoutFaults, LOST_WRITES, POWER_FAILURES } from '../../shared/signatures.ts';
 
-const NO_RECOVERY = ['*/recovery/no recovery', '*/no verdict/recovery', '*/no verdict/could not run'];
+/** Unlike the shared `NO_RECOVERY`, these signatures do not include a cluster that has suffered lasting damage. */
+const STAYS_DOWN = ['*/recovery/no recovery', '*/no verdict/recovery', '*/no verdict/could not run'];
 const kindsOf = (check: string, ...kinds: readonly string[]): readonly string[] =>
   kinds.map((kind) => `${check}/${kind}`);
 
@@ -70,7 +71,7 @@ export const known: readonly KnownProblem[] = [
     when: { options: { sync: ['2m', '10s'] }, after: POWER_FAILURES },
   },
   {
-    signature: [...NO_RECOVERY, '*/no verdict/stored data'],
+    signature: [...STAYS_DOWN, '*/no verdict/stored data'],
     ...DESTROYED_STREAM,
     when: {
       options: { sync: ['2m', '10s'] },
@@ -79,7 +80,7 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    signature: [...NO_RECOVERY, '*/no verdict/longest time without an acknowledged write'],
+    signature: [...STAYS_DOWN, '*/no verdict/longest time without an acknowledged write'],
     ...DESTROYED_STREAM,
     when: { ...LOST_DEFINITION, message: ['no leader received the request'] },
   },
@@ -175,7 +176,7 @@ export const known: readonly KnownProblem[] = [
     when: { versions: ['2.9.10'], during: ['leader change', 'partition', 'kill', 'pause'] },
   },
   {
-    signature: NO_RECOVERY,
+    signature: STAYS_DOWN,
     reason:
       'After faults, a replica of a stream or a consumer may never catch up, so its server stays unhealthy.',
     issue: 'https://github.com/nats-io/nats-server/issues/5976',
@@ -185,7 +186,7 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    signature: ['*/progress/a quorum stalled under clean failures', ...NO_RECOVERY],
+    signature: ['*/progress/a quorum stalled under clean failures', ...STAYS_DOWN],
     reason: 'A majority of the servers can keep voting without electing a leader for their metadata.',
     issue: 'https://github.com/nats-io/nats-server/issues/3943',
     when: {
@@ -195,7 +196,7 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    signature: NO_RECOVERY,
+    signature: STAYS_DOWN,
     reason: 'A server whose disk has been full may never follow the leader of the metadata again.',
     issue: 'docker/products/nats/README.md#known-problems',
     when: {
@@ -205,7 +206,7 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    signature: NO_RECOVERY,
+    signature: STAYS_DOWN,
     reason: 'A server that has failed to write its Raft log may stop responding until it is restarted.',
     issue: 'docker/products/nats/README.md#known-problems',
     when: {
@@ -227,7 +228,7 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    signature: NO_RECOVERY,
+    signature: STAYS_DOWN,
     reason: 'After faults, a server may stop answering its health check. The cause is unknown.',
     issue: 'docker/products/nats/README.md#known-problems',
     when: { versions: ['2.9.10'], message: ['gave up after'], printed: ['not cleaned up, retrying'] },
