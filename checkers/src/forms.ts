@@ -117,7 +117,7 @@ export function meansNothing(value: unknown): boolean {
 function meansFailure(value: unknown): boolean {
   return (
     typeof value === 'string' &&
-    /^(false|no|busy|locked|held|taken|denied|refused|rejected|conflict|mismatch|fail(ed|ure)?|error|unknown|unavailable|timed?.?out|(not|already)[-_ ].*)$/i.test(
+    /^(false|no|busy|locked|held|taken|denied|refused|rejected|conflict|mismatch|fail(ed|ure)?|err(or)?\b.*|unknown|unavailable|timed?.?out|(not|already)[-_ ].*)$/i.test(
       value,
     )
   );
@@ -146,15 +146,39 @@ function reportsFailure(value: unknown, depth: number = FORM_DEPTH): boolean {
   if (typeof value !== 'object' || value === null) return value === false || meansFailure(value);
   // A pair is usually a compare-and-set that repeats its input, whose values may be anything.
   if (Array.isArray(value) && value.length === 2) return value[0] === false && typeof value[1] !== 'boolean';
-  if ('error' in value && Boolean(value.error)) return true;
+  if (statesFailure(value)) return true;
   return depth > 0 && Object.values(value).some((part) => reportsFailure(part, depth - 1));
 }
 
 /**
- * A variant of {@link SUCCESS} that treats the result 0 as malformed. It is for operations such as compare-and-set,
+ * Returns whether a result says outright that its operation did not succeed. That is a string such as `timeout`, or an
+ * object with an `error`, with an HTTP status of 400 or more, or with a field such as `ok` that is false.
+ */
+export function statesFailure(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return meansFailure(value) && !meansNothing(value);
+  return Object.entries(value).some(
+    ([name, part]) =>
+      (name === 'error' && Boolean(part)) ||
+      (/^status(_?code)?$/i.test(name) && (meansFailure(part) || (part >= 400 && part < 600))) ||
+      (/^(ok|success|succeeded|acknowledged|applied)$/.test(name) && part === false),
+  );
+}
+
+/** Returns whether a result may say that nothing was changed, as `0`, `"0"`, `[0]` and `{"rowCount": 0}` do. */
+function countsNothing(value: unknown): boolean {
+  const isZero = (part: unknown): boolean => part === 0 || part === 0n || part === '0';
+  // A pair is usually a compare-and-set that repeats its input.
+  if (typeof value !== 'object' || value === null || (Array.isArray(value) && value.length === 2))
+    return isZero(value);
+  const parts = Object.values(value);
+  return parts.some(isZero) && parts.every((part) => isZero(part) || (part !== true && !isNumber(part)));
+}
+
+/**
+ * A variant of {@link SUCCESS} that treats a count of 0 as malformed. It is for operations such as compare-and-set,
  * where 0 might mean that no database rows were changed, and therefore that the operation was rejected.
  */
 export const SUCCESS_OR_COUNT: Form = {
   ...SUCCESS,
-  matches: (value) => value !== 0 && SUCCESS.matches(value),
+  matches: (value) => !countsNothing(value) && SUCCESS.matches(value),
 };

@@ -99,6 +99,30 @@ test.each(cases)(
   },
 );
 
+test.each(cases)('$name: an update that states a failure is not the cause of a violation', async (one) => {
+  const { operations = {}, id: model } = descriptionOf(one.checker);
+  const failure = fc.constantFrom('timeout', 'ERR connection reset', { error: 'timeout' }, { status: 503 });
+  await fc.assert(
+    fc.property(fc.nat(), failure, fc.nat(), async (seed, value, which) => {
+      const events = eventsOf(one.history(72, seed) as History);
+      const calls = events.filter(({ type, f }) => type === 'invoke' && operations[String(f)]?.isUpdate);
+      if (calls.length === 0) return;
+      // Another client repeats an update, with a new value if possible. It has no effect.
+      const call = calls[which % calls.length];
+      const repeated = {
+        ...call,
+        process: 999,
+        value: typeof call.value === 'number' ? 987_654 : call.value,
+      };
+      const changed = events.toSpliced(events.indexOf(call), 0, repeated, { ...repeated, type: 'ok', value });
+      expect(await judge(textOf(changed.map((event, index) => ({ ...event, index }))), model)).not.toBe(
+        'violation',
+      );
+    }),
+    { numRuns: runs(3) },
+  );
+});
+
 test.each(cases)('$name: no part of a response is a violation because of its form', ({ checker, history }) =>
   assertNoAccusation([checker], (seed) => history(72, seed)),
 );
@@ -125,7 +149,15 @@ test.each([
   [edn('write 1 1', 'cas [2 3] :mismatch', 'read nil 1'), 'refused'],
   [edn('write 1 1', 'cas [2 3] {:succeeded false}', 'read nil 1'), 'refused'],
   [edn('write 1 1', 'cas [1 3] :OK', 'read nil 3'), 'pass'],
+  [edn('write 1 1', 'cas [2 3] "0"', 'read nil 1'), 'refused'],
+  [edn('write 1 1', 'cas [2 3] {:rowCount 0}', 'read nil 1'), 'refused'],
+  [edn('write 1 1', 'cas [2 3] {:status 409}', 'read nil 1'), 'refused'],
+  [edn('write 1 1', 'cas [1 3] {:matched 1 :upserted 0}', 'read nil 3'), 'pass'],
+  [edn('write 1 1', 'write 2 {:status 200 :cached false}', 'read nil 1'), 'violation'],
+  [edn('write "locked" nil', 'write "free" "locked"', 'read nil "locked"'), 'violation'],
   [edn('acquire nil nil', 'acquire nil :busy'), 'refused'],
+  [edn('acquire nil true', 'acquire nil 0'), 'refused'],
+  [edn('generate nil 1', 'generate nil {:status 503}', 'generate nil {:status 503}'), 'refused'],
   [edn('enqueue 7 7', 'enqueue 8 8', 'dequeue nil 7', 'drain nil 1'), 'refused'],
   [edn('enqueue 7 7', 'dequeue nil 7', 'drain nil :exhausted'), 'pass'],
   [edn('add nil 1', 'read nil #{1}'), 'refused'],

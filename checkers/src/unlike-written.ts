@@ -2,7 +2,16 @@ import { isSteps } from './history/format/jepsen-translator.ts';
 import type { History, Operation } from './history.ts';
 import { print } from './linearizable/models/print.ts';
 import type { CheckerDescription, MalformedOperation, StoredValue } from './checker-description.ts';
-import { FORM_DEPTH, isMissing, isStatus, LIST, meansNothing, SUCCESS, TRANSACTION } from './forms.ts';
+import {
+  FORM_DEPTH,
+  isMissing,
+  isStatus,
+  LIST,
+  meansNothing,
+  statesFailure,
+  SUCCESS,
+  TRANSACTION,
+} from './forms.ts';
 import { OK } from './history/outcome-codes.ts';
 import { FIRST_LIST } from './history/packed-lists.ts';
 import { dataOf, historyWith } from './history/table.ts';
@@ -14,7 +23,8 @@ const READS = new Set(['read', 'get', 'dequeue', 'pop', 'take', 'drain', 'receiv
 /**
  * Yields the operations that returned a value that does not look like any stored value. For example, a read may have
  * returned a whole database row instead of one column, a number as text, all values instead of the last, or a status
- * such as `timeout`. Such a result is not evidence against the system, because its meaning is unknown.
+ * such as `timeout`. Such a result is not evidence against the system, because its meaning is unknown. The same
+ * applies to an update that is recorded as successful, but whose result states a failure.
  *
  * The checker's signatures say which values each operation stores and returns. The operations in `skipped` are not
  * examined. The search runs in linear time.
@@ -64,10 +74,15 @@ export function* unlikeWritten(
     if (isMissing(value) || isInitial(value)) return true;
     return hasAdds && LIST.matches(value) ? (value as readonly unknown[]).every(isAlike) : isAlike(value);
   };
+  const isUpdate = history.names.map((name) => Object.hasOwn(operations, name) && operations[name].isUpdate);
   const accepted = new Uint8Array(examined.length);
   for (let id = 0; id < history.length; id++) {
     const shape = shapeOf(history, id);
     if (history.outcome[id] !== OK || (shape >= 0 && accepted[shape] === 1)) continue;
+    const result = isUpdate[history.f[id]] && !skipped.has(id) && decode(history.output[id], history.values);
+    // An update may also return its own value, or the value that it has replaced.
+    if (statesFailure(result) && !isAlike(result))
+      yield { id, at: 'return', expected: 'the result of an update that has succeeded', found: result };
     const values = valuesIn(id);
     const unlike = values.find((each) => !isExpected(each));
     if (unlike) yield { id, at: 'return', expected, found: unlike[1], isUnlikeWritten: true };

@@ -1,5 +1,5 @@
 import { type Form, type MalformedOperation } from '../../checker-description.ts';
-import { isNumber, isMissing } from '../../forms.ts';
+import { isNumber, isMissing, statesFailure } from '../../forms.ts';
 import type { History } from '../../history.ts';
 
 /** A map from each account's name to its balance. */
@@ -41,7 +41,8 @@ export const BALANCES_IF_ANY: Form = {
 
 export const BALANCES: Form = {
   ...BALANCES_IF_ANY,
-  matches: (value) => balancesOf(value) !== undefined && BALANCES_IF_ANY.matches(value),
+  matches: (value) =>
+    balancesOf(value) !== undefined && BALANCES_IF_ANY.matches(value) && !statesFailure(value),
 };
 
 /**

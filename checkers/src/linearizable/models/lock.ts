@@ -1,5 +1,5 @@
 import { ILLEGAL, type KnownModel } from '../../model.ts';
-import { SUCCESS } from '../../forms.ts';
+import { SUCCESS, SUCCESS_OR_COUNT } from '../../forms.ts';
 import type { Operation } from '../../history.ts';
 
 export type LockOps = {
@@ -41,7 +41,7 @@ export function fencingToken(output: unknown): number | bigint | undefined {
  */
 export const lock: KnownModel<LockOps, LockState> = {
   name: 'lock',
-  description: { operations: { acquire: { output: SUCCESS }, release: { output: SUCCESS } } },
+  description: { operations: { acquire: { output: SUCCESS }, release: { output: SUCCESS_OR_COUNT } } },
   initial: { holder: undefined, token: -Infinity },
   step({ holder, token }, op) {
     const isAnswered = op.outcome === 'ok';

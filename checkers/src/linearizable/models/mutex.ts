@@ -1,6 +1,6 @@
 import { ILLEGAL, type KnownModel } from '../../model.ts';
 import { registerClosure } from './register-closure.ts';
-import { SUCCESS } from '../../forms.ts';
+import { SUCCESS_OR_COUNT } from '../../forms.ts';
 import { having, type MalformedOperation } from '../../checker-description.ts';
 import type { History, Operation } from '../../history.ts';
 import { canonical } from '../../history/values.ts';
@@ -22,7 +22,7 @@ export type MutexOps = {
 export const mutex: KnownModel<MutexOps, boolean> = {
   name: 'mutex',
   description: {
-    operations: { acquire: { output: SUCCESS }, release: { output: SUCCESS } },
+    operations: { acquire: { output: SUCCESS_OR_COUNT }, release: { output: SUCCESS_OR_COUNT } },
     suggestedBy: having(['acquire'], ['release']),
     findUnsuitable: tokenThatGoesBack,
   },
