@@ -9,6 +9,7 @@ import { enterNamespace } from '../provision/local/enter-namespace.ts';
 import { annotationsNamed } from '../record/annotations.ts';
 import type { Cluster } from '../runtime.ts';
 import { interrupts } from '../support/interrupt.ts';
+import { redirectConsole } from '../support/output.ts';
 import { parseAddress } from '../support/sockets.ts';
 import { locatedMessage, locationOf } from '../support/source-location.ts';
 import { checkRun } from './check-run.ts';
@@ -19,6 +20,8 @@ import { testSystem } from './test-system.ts';
 import { hasCrashed, ThreadPolicy } from './thread-policy.ts';
 import { tryOne } from './try-one.ts';
 import { knownSecrets, masked } from '../support/secrets.ts';
+
+redirectConsole();
 
 const print = (): void => {};
 /**

@@ -1,3 +1,4 @@
+import { inspect } from 'node:util';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { Mask } from './mask.ts';
@@ -10,6 +11,8 @@ const spellings = [
   (text: string) => text,
   (text: string) => JSON.stringify(text).slice(1, -1),
   encodeURIComponent,
+  (text: string) => inspect(text).slice(1, -1),
+  (text: string) => JSON.stringify(text).slice(1, -1).replaceAll('&', '\\u0026'),
 ];
 
 test('no spelling of a secret remains in a text, and masking it again changes nothing', async () => {
@@ -21,6 +24,17 @@ test('no spelling of a secret remains in a text, and masking it again changes no
       const result = mask.text(text);
       for (const one of secrets) for (const spell of spellings) expect(result).not.toContain(spell(one));
       expect(mask.text(result)).toBe(result);
+    }),
+  );
+});
+
+test('a secret cannot be decoded from the Base64 of a longer text', async () => {
+  await fc.assert(
+    fc.property(fc.string(), secret, fc.string(), (before, one, after) => {
+      const encoded = Buffer.from(`${before}${one}-long${after}`).toString('base64');
+      const kept = new Mask([`${one}-long`]).text(encoded).replace('[masked]', '').replace(/=+$/, '');
+      // At each end, one character has bits of both the secret and its neighbor.
+      expect(kept.length).toBeLessThanOrEqual(Math.ceil((4 * (before + after).length) / 3) + 2);
     }),
   );
 });
@@ -42,6 +56,9 @@ test.for([
   ['amqp://a:one@mq1,amqp://a:two@mq2', 'amqp://a:[masked]@mq1,amqp://a:[masked]@mq2'],
   [String.raw`"http:\/\/a:pw@h\/"`, String.raw`"http:\/\/a:[masked]@h\/"`],
   ['jdbc:mysql://db/shop?user=a&password=pw&ssl=1', 'jdbc:mysql://db/shop?user=a&password=[masked]&ssl=1'],
+  ['smtp://ci@example.com:pw@mail:587', 'smtp://ci@example.com:[masked]@mail:587'],
+  ['pg://db/?user=a\\u0026password=pw\\u0026x=1', 'pg://db/?user=a\\u0026password=[masked]\\u0026x=1'],
+  ['pg://db/?sslpassword=pw', 'pg://db/?sslpassword=[masked]'],
   ['cannot reach mysql://app:beginn…', 'cannot reach mysql://app:[masked]…'],
   ['http://n1:8080/users/ada@example.com', undefined],
   ['http://[::1]:80/@ada and ssh://ada@n1:22', undefined],

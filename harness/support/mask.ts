@@ -18,11 +18,11 @@ const LABEL =
 const LABEL_LENGTH = 60;
 /**
  * Matches the password in the account or in the query of a URL. The password may contain a slash or an `@` that should
- * have been encoded, and the URL may have been cut off.
+ * have been encoded, and so may the user's name contain an `@`. The URL may have been cut off, or escaped for JSON.
  */
 const URL_PASSWORD =
-  /:\\?\/\\?\/[^\s\0/:@"[]{0,256}:(?:([^\s\0/"]{1,2048})@|(?!\d+\b)([^\s\0"@…]{1,256})[@…])|[?&;](?:password|passwd|pwd)=([^\s\0&;"'\\]{1,2048})/dgi;
-const MAY_HAVE_URL = String.raw`:\\?/\\?/|[?&;][Pp](?:ass|ASS|wd|WD)`;
+  /:\\?\/\\?\/[^\s\0/:"[]{0,256}:(?:([^\s\0/"]{1,2048})@|(?!\d+\b)([^\s\0"@…]{1,256})[@…])|(?:[?&;]|\\u0026)[\w.-]{0,30}(?:password|passwd|pwd)=([^\s\0&;"'\\]{1,2048})/dgi;
+const MAY_HAVE_URL = String.raw`:\\?/\\?/|(?:[Ww](?:or)?d|W(?:OR)?D)=`;
 /** A secret that was cut off is recognized if at least this many characters of it precede the `…`. */
 const LEAST_PREFIX = 8;
 
@@ -165,19 +165,49 @@ function partsOf(secret: string): readonly string[] {
   return [...new Set(parts)].filter((part) => part.length >= LEAST_LENGTH && !part.includes('[masked'));
 }
 
-/** Returns the ways in which a secret is written in JSON, in URLs, in shell commands, and in a file read as Latin-1. */
+/**
+ * Returns the ways in which a secret is written in JSON, in string literals, in URLs, in shell commands, in Base64, and
+ * in a file read as Latin-1.
+ */
 function spellingsOf(secret: string): readonly string[] {
+  const json = inJson(secret);
+  const inSingleQuotes = json.replaceAll(String.raw`\"`, '"');
   const spellings = [
     secret,
-    inJson(secret),
-    inJson(inJson(secret)),
+    // By default, Go escapes the special characters of HTML, Python everything but ASCII, and PHP slashes as well.
+    ...[
+      json,
+      json.replaceAll(/[&<>]/g, unicodeEscape),
+      json.replaceAll(/[^ -~]/g, unicodeEscape),
+      json.replaceAll(/[^ -~]/g, unicodeEscape).replaceAll('/', String.raw`\/`),
+    ].flatMap((text) => [text, inJson(text)]),
+    inSingleQuotes,
+    inSingleQuotes.replaceAll("'", String.raw`\'`),
     secret.replaceAll("'", String.raw`'\''`),
     encodeURIComponent(secret.toWellFormed()),
     String(new URLSearchParams({ p: secret })).slice(2),
-    ...(PLAIN.test(secret) ? [] : [Buffer.from(secret).toString('base64').replace(/=+$/, '')]),
+    ...(PLAIN.test(secret) ? [] : inBase64(Buffer.from(secret))),
   ];
   return [...new Set(spellings.flatMap((text) => [text, Buffer.from(text).toString('latin1')]))];
 }
+
+/**
+ * Returns a secret in Base64. It may also be part of a longer text, such as `user:password`, so for each of the three
+ * alignments, the result has those characters that do not depend on the neighboring bytes.
+ */
+function inBase64(secret: Buffer): readonly string[] {
+  const inside = [0, 1, 2].map((shift) =>
+    Buffer.concat([Buffer.alloc(shift), secret])
+      .toString('base64')
+      .slice(Math.ceil((4 * shift) / 3), Math.floor((4 * (shift + secret.length)) / 3)),
+  );
+  return [
+    secret.toString('base64').replace(/=+$/, ''),
+    ...inside.filter(({ length }) => length >= LEAST_PREFIX),
+  ];
+}
+
+const unicodeEscape = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
 
 const inJson = (text: string): string => JSON.stringify(text).slice(1, -1);
 

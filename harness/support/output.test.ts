@@ -37,6 +37,17 @@ test('a redirected console writes nothing to stdout', () => {
   expect([stdout, stderr]).toEqual(['', expect.stringMatching(/^1\n2\n3\n4\n5\n6\n.*│ 7 /s)]);
 });
 
+test('what a library writes to the streams itself is masked too, but a result stays valid', () => {
+  const code = `
+    output.redirectConsole();
+    process.stderr.write('a made-up-1\\n'); process.stdout.write(Buffer.from('b made-up-1\\n'));
+    output.printOut('{"verdict":"swordfish"}');`;
+  expect(printed(code, { A_TOKEN: 'made-up-1', B_TOKEN: 'swordfish' })).toEqual([
+    'b [masked]\n{"verdict":"swordfish"}',
+    'a [masked]\n',
+  ]);
+});
+
 test('nothing else writes to the streams of the harness, so that no text escapes these functions', () => {
   const cwd = join(import.meta.dirname, '..');
   // We exclude the kit, because its nodes run as separate processes whose output goes to files.

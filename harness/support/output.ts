@@ -8,8 +8,17 @@ import { Writable } from 'node:stream';
 import { masked, maskedJson } from './secrets.ts';
 
 /** Writes text to stdout. With `--json`, the text is a single JSON object. */
-export const printOut = (text: string): void =>
-  void process.stdout.write(withoutCommands(maskedOutput(text)));
+export function printOut(text: string): void {
+  isResult = true;
+  try {
+    process.stdout.write(withoutCommands(maskedOutput(text)));
+  } finally {
+    isResult = false;
+  }
+}
+
+/** True while a result is being written. It has been masked already, in a way that suits JSON. */
+let isResult = false;
 
 /** Writes text to stderr. */
 export const printError = (text: string): void => void process.stderr.write(withoutCommands(masked(text)));
@@ -28,7 +37,7 @@ function maskedOutput(text: string): string {
 
 /**
  * Redirects `console` to stderr in this thread, so that a user's file can call `console.log` while stdout still
- * contains only the result.
+ * contains only the result. It also masks whatever a library writes to the standard streams directly.
  */
 export function redirectConsole(): void {
   const stdout = new Writable({
@@ -41,6 +50,18 @@ export function redirectConsole(): void {
   Object.assign(console, new Console({ stdout }));
   // Make the change apply to named imports as well, such as `import { log } from 'node:console'`.
   syncBuiltinESMExports();
+  for (const stream of [process.stdout, process.stderr]) {
+    const { write } = stream;
+    stream.write = (chunk: string | Uint8Array, ...rest: unknown[]) =>
+      Reflect.apply(write, stream, [isResult ? chunk : maskedChunk(chunk), ...rest]) as boolean;
+  }
+}
+
+/** Masks a piece of output. It stays as it is if it has no secret, because it may be binary data. */
+function maskedChunk(chunk: string | Uint8Array): string | Uint8Array {
+  const text = typeof chunk === 'string' ? chunk : new TextDecoder().decode(chunk);
+  const result = masked(text);
+  return result === text ? chunk : result;
 }
 
 /**

@@ -16,7 +16,8 @@ test('the secrets of variables, recipes and options are masked from then on', ()
     env: { CONNECTION: 'Server=db;Password=made-up-6;', SOURCE: 'app:made-up-7@tcp(db)/shop' },
     files: { config: 'port 1\nrpc_secret = "made-up-8"\nmasterauth made-up-9\n' },
   });
-  addOptions({ password: 'made-up-0' });
+  addOptions({ password: 'made-up-0', 'signing-key': 'madeUp10' });
+  expect(masked('it is madeUp10')).toBe('it is [masked]');
   for (const i of [0, 1, 2, 4, 5, 6, 7, 8, 9]) expect(masked(`it is made-up-${i}`)).toBe('it is [masked]');
   expect(masked('it is /made-up-3')).toBe('it is [masked]');
 });
@@ -30,8 +31,8 @@ test('paths, commits and ordinary settings are not secrets', () => {
   };
   addVariables(variables);
   addRecipe({ command: ['server', '--auth', 'scram-sha-256', '--no-password', '--listen-address'] });
-  addOptions({ 'key-type': 'big-integer', secrets: 'SOME_NAME' });
-  const text = `${Object.values(variables).join(' ')} scram-sha-256 --listen-address big-integer SOME_NAME`;
+  addOptions({ 'key-type': 'big-integer', secrets: 'SOME_NAME', shardKey: 'user_id' });
+  const text = `${Object.values(variables).join(' ')} scram-sha-256 --listen-address big-integer SOME_NAME user_id`;
   expect(masked(text)).toBe(text);
 });
 
