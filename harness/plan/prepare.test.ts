@@ -205,6 +205,16 @@ test.for([
     expect((await resolveTest('mysql', { runtime: 'local', seed, ...given })).options.quorum).toBe(quorum);
 });
 
+test('a known problem can be listed with a signature in which a secret was masked', async () => {
+  const signature = 'talkative password=[masked]/*/linearizable';
+  const { plan } = await prepare(
+    'test/integration/talkative.ts',
+    { options: { password: 'made-up-password' }, known: [{ signature, reason: 'It is documented.' }] },
+    { checkMachine: false },
+  );
+  expect(plan.known).toMatchObject([{ symptom: 'linearizable' }]);
+});
+
 test('a system may need every node', async () => {
   const resolved = (system: string, nemesis = 'kill', seed = 1) =>
     resolveTest(system, { runtime: 'local', nemesis, seed });

@@ -2,6 +2,7 @@ import { UsageError } from '../errors.ts';
 import { entriesOf, hasExpired, withoutPrefix, type KnownEntry } from '../known-problem.ts';
 import type { Plan, PlannedProblem } from '../record/plan.ts';
 import { systemPartOf, workloadPartOf } from '../record/signature.ts';
+import { currentMask } from '../support/secrets.ts';
 import type { System } from '../system.ts';
 import type { TestOptions } from './test-options.ts';
 
@@ -13,7 +14,10 @@ import type { TestOptions } from './test-options.ts';
  * @param requested the options as the user gave them, without the choices of a swarm
  */
 export function withKnownProblems(plan: Plan, system: System, requested: TestOptions): Plan {
-  const given = Object.entries(requested.options ?? {}).map(([name, value]) => `${name}=${value}`);
+  // Users copy their signatures from the output, where secrets are masked.
+  const given = Object.entries(requested.options ?? {}).map(([name, value]) =>
+    currentMask().data(`${name}=${value}`),
+  );
   const workload = workloadPartOf(plan);
   const ofSystem = entriesOf(system.known);
   for (const entry of ofSystem) checkEntry(entry, system);
