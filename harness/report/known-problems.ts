@@ -22,7 +22,7 @@ export const knownProblem = (problem: ProblemDescription): Html =>
     : html`${describeProblem(problem)}`;
 
 /** Returns a sentence that says how much of what went wrong in a run is known. Some of it must be. */
-export function extentOfKnown(result: Result): string {
+export function extentOfKnown(result: Pick<Result, 'verdict' | 'symptoms'>): string {
   if (standingOf(result) !== 'known') return 'Only part of what went wrong is known.';
   return result.verdict === 'violation' ? 'This violation is known.' : 'This problem is known.';
 }

@@ -62,6 +62,13 @@ test('a planted bug is not hidden, even if it has the same signature as the know
   expect(stdout).not.toContain('This violation is known.');
 });
 
+test('the overview says if only part of a violation is known', async () => {
+  using folder = scratch();
+  const store = storeWith(folder.path, [FORGETS]);
+  await store.test('forget,refused', KILLS);
+  expect(store.read('index.html')).toContain('Only part of what went wrong is known.');
+});
+
 test.each([
   ['starting with no data', true],
   ['something else', false],

@@ -5,8 +5,8 @@ import { detailOf, filterData, outcomeLabels, subjectOf } from '../reports/label
 import { linkTo, reportOf, rowOf } from './link.ts';
 import { outcomeOf, type Campaign, type Night, type NightOutcome } from '../campaign/campaign.ts';
 import { isKnown } from '../campaign/known-violations.ts';
-import { knownProblemsIn } from '../../record/signature.ts';
-import { describeCounts, knownProblem } from '../../report/known-problems.ts';
+import { knownProblemsIn, standingOf } from '../../record/signature.ts';
+import { describeCounts, extentOfKnown, knownProblem } from '../../report/known-problems.ts';
 import { NIGHTS, RECENT_LINES } from '../keep/old-lines.ts';
 import { reproduceOf } from '../../report/trend/regression.ts';
 import { nightLabel, type TrendLine } from '../../report/trend/trend.ts';
@@ -95,6 +95,7 @@ function listed(line: TrendLine, night?: Night): Listed {
 function row({ line, outcome }: Listed, folders: ReadonlySet<string>): Html {
   const { glyph, tone, label } = outcomeLabels[outcome];
   const { run, swarm, signatures = [] } = line;
+  const problems = knownProblemsIn(line.symptoms);
   const hasReport = reportOf(line, folders) !== undefined;
   const cells = [
     html`<td><span class="${tone}">${glyph} ${label}</span></td>`,
@@ -103,7 +104,8 @@ function row({ line, outcome }: Listed, folders: ReadonlySet<string>): Html {
       ${[
         swarm && outcome !== 'pass' && html`<b>${describeCounts(swarm)}.</b> `,
         !(swarm && outcome === 'known') && formatName(line.sentence, 240),
-        knownProblemsIn(line.symptoms).map((problem) => html`<p class="known">${knownProblem(problem)}</p>`),
+        standingOf(line) !== 'known' && problems.length > 0 && html`<p>${extentOfKnown(line)}</p>`,
+        problems.map((problem) => html`<p class="known">${knownProblem(problem)}</p>`),
         signatures.map((signature) => html`<code data-signature="${signature}">${signature}</code>`),
         !hasReport &&
           html`<small>No report is available. To repeat the run:</small><code>${reproduceOf(line)}</code>`,
