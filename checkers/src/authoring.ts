@@ -17,4 +17,4 @@ export { having, type CheckerDescription, type Form, type Signature } from './ch
 export * as forms from './forms.ts';
 export { defineChecker, descriptionOf, type CheckerDefinition } from './define-checker.ts';
 export { firstWhere } from './tools/binary-search.ts';
-export { anomaly, examplesOf, EXPLAINED_PER_KIND, verdictFrom } from './verdict-from.ts';
+export { anomaly, Examples, examplesOf, verdictFrom } from './verdict-from.ts';

@@ -2,11 +2,38 @@ import type { Anomaly, Verdict } from './checker.ts';
 import type { Key, Operation } from './history.ts';
 import { explained, type Words } from './phrase.ts';
 
-/**
- * A verdict explains at most this many anomalies of each kind, so that one kind does not crowd out the others. The rest
- * are still counted.
- */
+/** A verdict explains the first this many anomalies of each kind. {@link Examples} chooses among the others. */
 export const EXPLAINED_PER_KIND = 8;
+/** The number of equal parts of a history for each of which a verdict has an example. */
+const PARTS = 32;
+
+/**
+ * Chooses the anomalies that a verdict explains, when the others are only counted. For each kind, these are the first few,
+ * and every later one that reaches into a part of the history that has no example of that kind yet. A frequent anomaly
+ * therefore hides neither one of another kind nor one that occurs at another time.
+ */
+export class Examples {
+  readonly #length: number;
+  readonly #first: number;
+  readonly #kinds = new Map<string, { count: number; readonly parts: Set<number> }>();
+
+  /**
+   * @param length The number of operations in the history. With `Infinity`, only the first anomalies are chosen.
+   * @param first The number of anomalies of each kind that are chosen wherever they are.
+   */
+  constructor(length: number, first: number = EXPLAINED_PER_KIND) {
+    this.#length = length;
+    this.#first = first;
+  }
+
+  /** Returns whether to explain the next anomaly, given its kind and the ids of its operations. */
+  admits(kind: string, operations: readonly number[]): boolean {
+    const chosen = this.#kinds.getOrInsertComputed(kind, () => ({ count: 0, parts: new Set() }));
+    const { size } = chosen.parts;
+    for (const id of operations) chosen.parts.add(Math.floor((PARTS * id) / this.#length));
+    return chosen.count++ < this.#first || chosen.parts.size > size;
+  }
+}
 
 /**
  * Builds the verdict for a property. It is `false` if there are anomalies. Otherwise, it is `unknown` if a `reason`
@@ -41,11 +68,18 @@ export function verdictFrom(
   };
 }
 
-/** Returns the first {@link EXPLAINED_PER_KIND} anomalies of each kind. */
+/** Returns the anomalies that {@link Examples} chooses, grouped by kind. */
 export function examplesOf(anomalies: readonly Anomaly[]): Anomaly[] {
   return [...Map.groupBy(anomalies, ({ kind }) => kind).values()].flatMap((each) =>
-    each.slice(0, EXPLAINED_PER_KIND),
+    examplesAmong(each, ({ operations }) => operations),
   );
+}
+
+/** Like {@link examplesOf}, but for findings of one kind that have not been turned into anomalies yet. */
+export function examplesAmong<T>(found: readonly T[], operationsOf: (one: T) => readonly number[]): T[] {
+  const last = found.flatMap((one) => operationsOf(one)).reduce((a, b) => Math.max(a, b), 0);
+  const examples = new Examples(last + 1);
+  return found.filter((one) => examples.admits('', operationsOf(one)));
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { Anomaly, History, Verdict } from 'knossos-js';
-import { withOriginalIds } from 'knossos-js/authoring';
+import { examplesOf, withOriginalIds } from 'knossos-js/authoring';
 import { passive, withDecisiveAppends } from 'knossos-js/results';
 import type { Counterexample, ShownOperation } from '../record/result.ts';
 import { mostTelling, shownOf, withRejectedWrite } from './counterexample.ts';
@@ -21,7 +21,17 @@ export interface Checked {
 }
 
 /** The maximum number of anomalies per check in `result.json`. The others can still be found in the history. */
-export const MAX_ANOMALIES = 100;
+const MAX_ANOMALIES = 200;
+
+/** Returns the anomalies to keep in a result. If there are too many, those that remain cover all kinds and times. */
+export function withinLimit(anomalies: readonly Anomaly[]): readonly Anomaly[] {
+  if (anomalies.length <= MAX_ANOMALIES) return anomalies;
+  const kinds = [...Map.groupBy(examplesOf(anomalies), ({ kind }) => kind).values()];
+  const share = Math.max(1, Math.floor(MAX_ANOMALIES / kinds.length));
+  return kinds
+    .flatMap((all) => all.filter((_, i) => (i * share) % all.length < share))
+    .slice(0, MAX_ANOMALIES);
+}
 
 /**
  * Prepares a verdict for the result. Adds the operations to show, and removes the parts whose size grows with the
@@ -48,12 +58,12 @@ export function checkedOf(
   // and can be recomputed.
   const { proof: _, order: __, ...brief } = verdict as Verdict & { readonly order?: unknown };
   const { isMapDeferred, anomalies, ...rest } = ids ? withOriginalIds(brief, ids) : brief;
-  const kept = anomalies.slice(0, MAX_ANOMALIES).map(inBrief);
+  const kept = withinLimit(anomalies).map(inBrief);
   return {
     verdict: {
       ...rest,
       anomalies: kept,
-      ...(rest.allowed && { allowed: rest.allowed.slice(0, MAX_ANOMALIES).map(inBrief) }),
+      ...(rest.allowed && { allowed: withinLimit(rest.allowed).map(inBrief) }),
       ...(kept.length < anomalies.length && { facts: { ...rest.facts, anomalies: anomalies.length } }),
     },
     ...(isMapDeferred && verdict.valid === true && { isMapDeferred }),
@@ -90,7 +100,8 @@ function inBrief(anomaly: Anomaly): Anomaly {
  * Corrects what a verdict says about lost writes, and returns an example of a loss if there is one.
  *
  * If registers returned stale values because writes were lost permanently, the loss is added as the verdict's most
- * severe effect. Checkers cannot detect this themselves, because they do not know when the faults were healed.
+ * severe effect. Checkers cannot detect this themselves, because they do not know when the faults were healed. The example
+ * becomes one of the anomalies, so that a known stale read does not hide it.
  *
  * Checkers also call an element of a set or list lost if the last read did not return it, although another node may
  * still have it. If the final reads disagree, the description is therefore changed to say "on some or all nodes".
@@ -115,5 +126,9 @@ function withLostWrites(
   const { lost, acknowledged, example } = lostWrites(history, annotations);
   if (example === undefined) return [verdict];
   const loss = { affected: lost.length, total: acknowledged, of: 'acknowledged writes', ...passive('lost') };
-  return [{ ...verdict, extents: [{ ...loss, atLeast: true, kinds: [example.kind] }, ...extents] }, example];
+  const counted = { ...loss, atLeast: true, kinds: [example.kind] };
+  return [
+    { ...verdict, anomalies: [...verdict.anomalies, example], extents: [counted, ...extents] },
+    example,
+  ];
 }

@@ -10,7 +10,7 @@ import type { Plan } from '../record/plan.ts';
 import { keepHeapSmall } from '../support/small-heap.ts';
 import type { AnyWorkload } from '../workload.ts';
 import type { CheckedPart } from './check-part.ts';
-import { MAX_ANOMALIES, withoutResult, type Checked } from './checked.ts';
+import { withinLimit, withoutResult, type Checked } from './checked.ts';
 import type { EndState } from './end-state.ts';
 import { readHistory, withUsageErrors, type HistorySource } from './read-history.ts';
 import { hasOwnWorkload } from './result-of.ts';
@@ -202,16 +202,9 @@ function factsOf(verdicts: readonly Verdict[]): Verdict['facts'] {
   return Object.fromEntries(entries);
 }
 
-/** Returns the first anomalies, but prefers the first of each kind, so that a frequent kind cannot hide another. */
-function someOfEachKind(anomalies: readonly Anomaly[]): Anomaly[] {
-  // Parts that overlap may have found the same anomaly.
-  const distinct = [
-    ...new Map(anomalies.map((one) => [`${one.kind} ${one.operations.join()}`, one])).values(),
-  ];
-  const firsts = [...Map.groupBy(distinct, ({ kind }) => kind).values()].flatMap((all) => all.slice(0, 1));
-  const kept = new Set([...new Set([...firsts, ...distinct])].slice(0, MAX_ANOMALIES));
-  return distinct.filter((anomaly) => kept.has(anomaly));
-}
+/** Returns the anomalies to keep of those in all parts. Parts that overlap may have found the same anomaly. */
+const someOfEachKind = (anomalies: readonly Anomaly[]): readonly Anomaly[] =>
+  withinLimit([...new Map(anomalies.map((one) => [`${one.kind} ${one.operations.join()}`, one])).values()]);
 
 function sumOf(verdicts: readonly Verdict[]): NonNullable<Verdict['histograms']> {
   const all = verdicts.flatMap(({ histograms = [] }) => histograms);

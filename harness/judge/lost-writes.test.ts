@@ -81,6 +81,7 @@ test('lost writes come before outdated reads, and the example is the read from w
     { effect: 'returned stale values' },
   ]);
   expect(shown?.operations.map(({ id }) => id)).toEqual([0, 1, 5]);
+  expect(verdict.anomalies.map(({ kind }) => kind)).toEqual(['stale read', 'lost write']);
   expect(shown?.anomaly.explanation).toBe(
     'The write of 50 on x was acknowledged at 1.500 s, but client 5 got 49 at 5.000 s, and 2 later reads also got older values. In the end, no node returned it or anything newer.',
   );

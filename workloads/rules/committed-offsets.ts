@@ -1,5 +1,6 @@
 import {
   anomaly,
+  Examples,
   asKey,
   atTime,
   defineChecker,
@@ -43,8 +44,6 @@ export function committedOffsets<Ops extends Operations = Operations>(): Checker
   });
 }
 
-const MAX_EXPLAINED = 8;
-
 /** The entries of a log, taken from the longest read of that log. */
 interface Log {
   readonly read: Operation;
@@ -54,6 +53,7 @@ interface Log {
 
 function check(history: History): Verdict {
   const anomalies: Anomaly[] = [];
+  const examples = new Examples(history.length);
   const facts = { commits: 0, resumed: 0, 'resumed before the latest commit': 0, 'skipped entries': 0 };
 
   const logs = logsOf(history);
@@ -78,8 +78,9 @@ function check(history: History): Verdict {
     const next = (committed?.position ?? -1) + 1;
     if (position < next - 1) facts['resumed before the latest commit']++;
     const gap = firstGap(positions, next, log);
-    if (gap && ++facts['skipped entries'] <= MAX_EXPLAINED)
-      anomalies.push(skipped(operation, log, gap, committed?.commit));
+    if (!gap) continue;
+    facts['skipped entries']++;
+    if (examples.admits('', [operation.id])) anomalies.push(skipped(operation, log, gap, committed?.commit));
   }
   return verdictFrom('committed offsets', {
     anomalies,

@@ -3,6 +3,7 @@ import {
   atTime,
   clientName,
   defineChecker,
+  examplesOf,
   duration,
   extent,
   forms,
@@ -60,7 +61,6 @@ export function leases<Ops extends Operations = Operations>({
   });
 }
 
-const MAX_EXPLAINED = 8;
 /** The clock rates of different machines are assumed to differ by less than this fraction. */
 const CLOCK_DRIFT = 0.001;
 
@@ -92,7 +92,7 @@ function check(history: History, withinMs: number): Verdict {
     const { grant, renewal, found } = lease;
     if (found.has(kind)) return;
     found.add(kind);
-    if (++facts[kind === 'renewal denied' ? 'renewals denied' : 'ended early'] > MAX_EXPLAINED) return;
+    facts[kind === 'renewal denied' ? 'renewals denied' : 'ended early']++;
     anomalies.push(
       anomaly(
         kind,
@@ -133,14 +133,14 @@ function check(history: History, withinMs: number): Verdict {
         unrequested.set(each, operation);
       const grant = failedGrants.get(each);
       if (grant === undefined || listedAfterFailure.has(each)) continue;
-      if (listedAfterFailure.add(each).size <= MAX_EXPLAINED)
-        anomalies.push(
-          anomaly(
-            'lease of a failed grant',
-            [grant, operation],
-            `${subject(operation)} found the lease on ${each}${atTime(returnTime)}, although ${clientName(grant)}’s request for it had failed.`,
-          ),
-        );
+      listedAfterFailure.add(each);
+      anomalies.push(
+        anomaly(
+          'lease of a failed grant',
+          [grant, operation],
+          `${subject(operation)} found the lease on ${each}${atTime(returnTime)}, although ${clientName(grant)}’s request for it had failed.`,
+        ),
+      );
     }
     if (f === 'settled')
       for (const each of listed) {
@@ -149,18 +149,18 @@ function check(history: History, withinMs: number): Verdict {
         const requiredMs = Math.max(withinMs, 2 * leaseMs);
         if (last === undefined || callTime - endOf(last) < requiredMs * 1e6 || outlived.has(each)) continue;
         outlived.add(each);
-        if (++facts['outlived their clients'] <= MAX_EXPLAINED)
-          anomalies.push(
-            anomaly(
-              'lease outlived its client',
-              [last, operation],
-              `The lease on ${each} still existed${atTime(callTime)}, ${duration(callTime - endOf(last))} after the last request to renew it.`,
-            ),
-          );
+        facts['outlived their clients']++;
+        anomalies.push(
+          anomaly(
+            'lease outlived its client',
+            [last, operation],
+            `The lease on ${each} still existed${atTime(callTime)}, ${duration(callTime - endOf(last))} after the last request to renew it.`,
+          ),
+        );
       }
   }
 
-  for (const [key, list] of unrequested.entries().take(MAX_EXPLAINED))
+  for (const [key, list] of unrequested)
     anomalies.push(
       anomaly(
         'lease without a grant',
@@ -176,7 +176,7 @@ function check(history: History, withinMs: number): Verdict {
         ? 'the history has no timestamps'
         : undefined;
   return verdictFrom('leases', {
-    anomalies,
+    anomalies: examplesOf(anomalies),
     reason,
     extents: [
       ...extent(facts['ended early'], facts.leases, 'leases', 'ended too early', 'lease ended early'),

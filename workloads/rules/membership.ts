@@ -12,7 +12,7 @@ import {
   atTime,
   defineChecker,
   duration,
-  EXPLAINED_PER_KIND,
+  Examples,
   extent,
   firstWhere,
   forms,
@@ -121,9 +121,11 @@ class MembershipCheck {
   /** The names of all nodes in the cluster, if they are known. */
   readonly #cluster: readonly string[] | undefined;
   readonly #kinds: Record<string, number> = {};
+  readonly #examples: Examples;
 
   constructor(history: History, withinNs: number, cluster: readonly string[] | undefined) {
     this.#history = history;
+    this.#examples = new Examples(history.length);
     this.#within = withinNs;
     this.#cluster = cluster;
     this.silences = new Map(
@@ -181,19 +183,20 @@ class MembershipCheck {
         : undefined;
       const missed = !read.members.has(node) && !mayBeSilent(nodeSilences, read, this.#within);
       this.judgements++;
-      if (certain) this.#report('undetected failure', () => undetectedFailure(read, node, certain));
+      if (certain) this.#report('undetected failure', read, () => undetectedFailure(read, node, certain));
       else if (missed)
-        this.#report('missing member', () => missingMember(read, node, nodeSilences.silences, this.#within));
+        this.#report('missing member', read, () =>
+          missingMember(read, node, nodeSilences.silences, this.#within),
+        );
     }
     if (!this.#cluster) return;
     for (const member of read.members)
-      if (!this.silences.has(member)) this.#report('unknown member', () => unknownMember(read, member));
+      if (!this.silences.has(member)) this.#report('unknown member', read, () => unknownMember(read, member));
   }
 
-  #report(kind: string, explain: () => Anomaly): void {
-    const reported = (this.#kinds[kind] ?? 0) + 1;
-    this.#kinds[kind] = reported;
-    if (reported <= EXPLAINED_PER_KIND) this.anomalies.push(explain());
+  #report(kind: string, { operation }: Read, explain: () => Anomaly): void {
+    this.#kinds[kind] = (this.#kinds[kind] ?? 0) + 1;
+    if (this.#examples.admits(kind, [operation.id])) this.anomalies.push(explain());
   }
 }
 

@@ -1,3 +1,4 @@
+import { Examples } from '../verdict-from.ts';
 import type { Anomaly, Histogram, Verdict } from '../checker.ts';
 import { MODEL_NAMES } from '../consistency-models.ts';
 import { describeAnomaly } from '../describe-anomaly.ts';
@@ -14,7 +15,10 @@ import type { FileReport, FileResult } from './check-file.ts';
  * are escaped, so they cannot control the terminal or add lines.
  */
 export function describeResult({ report, history, countedIn }: FileResult): string {
-  const anomalies = report.anomalies.map((each) => withDecisiveAppends(each, history));
+  const firstFew = new Examples(Infinity);
+  const anomalies = report.anomalies
+    .filter(({ kind }) => firstFew.admits(kind, []))
+    .map((each) => withDecisiveAppends(each, history));
   return [
     describeReport(report),
     ...[...anomalies, ...allowedOf(report)].map(

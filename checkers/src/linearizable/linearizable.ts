@@ -9,6 +9,7 @@ import { withExtents } from './extents.ts';
 import { extraBudget, whyUnknown } from '../tools/budget.ts';
 import { defineChecker } from '../define-checker.ts';
 import { INFO, OK } from '../history/outcome-codes.ts';
+import { Examples } from '../verdict-from.ts';
 
 export interface LinearizableOptions {
   /**
@@ -24,7 +25,7 @@ export interface LinearizableOptions {
   readonly witness?: readonly number[];
   /**
    * The maximum number of keys whose violations are minimized and explained. Violations on other keys are only counted.
-   * The default is 8.
+   * By default, up to 40 are explained, which are spread over all keys.
    */
   readonly explained?: number;
   /**
@@ -36,7 +37,6 @@ export interface LinearizableOptions {
 }
 
 const PROOF_OPERATIONS_MAX = 20_000;
-const EXPLAINED_KEYS = 8;
 const EXPLANATION_MS = 1000;
 /**
  * The time allowed for tracking all possible states when explaining a violation, in milliseconds. If reaching the
@@ -80,7 +80,7 @@ function check<Ops extends Operations>(
   options: LinearizableOptions,
   context: CheckContext,
 ): Verdict {
-  const { proof = history.length <= PROOF_OPERATIONS_MAX, explained = EXPLAINED_KEYS, witness } = options;
+  const { proof = history.length <= PROOF_OPERATIONS_MAX, explained = Infinity, witness } = options;
   const began = context.now();
   // Reserve time to explain a violation that is found just before the deadline.
   const deadline = context.deadline - Math.min(EXPLANATION_MS, (context.deadline - began) / 10);
@@ -98,8 +98,12 @@ function check<Ops extends Operations>(
     forStates: extraBudget(context, began, STATES_MS),
     needsOrder: options.longestOrder === true,
   };
+  // Neither the kind nor the time of a violation is known before it has been explained. Keys are numbered in the order of
+  // their first use, so the examples are spread over those numbers.
+  const examples = new Examples(history.keys.length);
   for (const [i, one] of found.entries()) {
     if (one.valid !== false || anomalies.length >= explained) continue;
+    if (!examples.admits('', [one.key])) continue;
     const anomaly = anomalyOf(history, one.key, one.evidence(), model, effort);
     if (anomaly) anomalies.push(anomaly);
     else found[i] = { ...one, valid: 'unknown', reason: DISAGREEMENT, reached: 0 };

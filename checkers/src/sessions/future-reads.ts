@@ -3,7 +3,7 @@ import { writePhrase, readPhrase } from '../causal/chain/phrases.ts';
 import { keyName, valueName } from '../transactions/anomaly-phrases.ts';
 import { LIST, transactionOf, type Transactions } from '../transactions/columns.ts';
 import { CLOCKS_ADVICE, findFutureReads } from '../transactions/future-reads.ts';
-import { EXPLAINED_PER_KIND } from '../verdict-from.ts';
+import { examplesAmong } from '../verdict-from.ts';
 import { phrase, explained } from '../phrase.ts';
 
 /** How many reads were incorrect, with an anomaly for each of the first few as examples. */
@@ -12,10 +12,12 @@ export interface WrongReads {
   readonly examples: readonly Anomaly[];
 }
 
-/** Counts the reads that {@link findFutureReads} finds, and explains the first few in terms of sessions. */
+/** Counts the reads that {@link findFutureReads} finds, and explains some of them in terms of sessions. */
 export function futureReads(txns: Transactions): WrongReads {
   const found = [...findFutureReads(txns)];
-  const examples = found.slice(0, EXPLAINED_PER_KIND).map(([read, write]) => futureRead(txns, read, write));
+  const examples = examplesAmong(found, ([read]) => [read]).map(([read, write]) =>
+    futureRead(txns, read, write),
+  );
   return { count: found.length, examples };
 }
 

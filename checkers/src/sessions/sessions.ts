@@ -159,7 +159,7 @@ interface Prepared {
 }
 
 function prepare(txns: Transactions): Prepared {
-  const findings = new Findings();
+  const findings = new Findings(txns.length);
   const reads = registerReads(txns, writersOf(txns), findings);
   if (!reads.isInternallyConsistent) internalAnomalies(txns, findings);
   const unwritten = readsOfNothingWritten(txns, findings, reads.reads);

@@ -2,6 +2,7 @@ import type { Anomaly } from '../checker.ts';
 import type { Transactions } from './columns.ts';
 import { weakestForbidding, type AnomalyClass, type Requirement } from './levels.ts';
 import { explained, type Words, type Explained } from '../phrase.ts';
+import { Examples } from '../verdict-from.ts';
 
 /** A transaction anomaly that is not a dependency cycle, such as an aborted read or a lost update. */
 export interface Finding extends Explained {
@@ -11,8 +12,8 @@ export interface Finding extends Explained {
   readonly transactions: readonly number[];
 }
 
-/** The maximum number of examples that are retained for each combination of anomaly kind and class. */
-const MAX_EXAMPLES = 4;
+/** The number of examples that are always retained for each combination of anomaly kind and class. */
+const FIRST_EXAMPLES = 4;
 
 /**
  * Collects the anomalies that are not dependency cycles. It counts all of them, but keeps only a few examples of each
@@ -25,7 +26,12 @@ export class Findings {
   readonly classes: Set<AnomalyClass> = new Set();
   /** For each kind of finding, the transactions that observed or caused it. */
   readonly affected: Map<string, Set<number>> = new Map();
-  readonly #kept = new Map<string, number>();
+  readonly #examples: Examples;
+
+  /** @param transactions The number of transactions in the history. Without it, only the first examples are retained. */
+  constructor(transactions: number = Infinity) {
+    this.#examples = new Examples(transactions, FIRST_EXAMPLES);
+  }
 
   add(finding: Omit<Finding, keyof Explained>, explain: () => Words): void {
     this.classes.add(finding.class);
@@ -35,10 +41,8 @@ export class Findings {
     const isResponse = finding.kind === 'lost update' || finding.kind === 'dirty update';
     const affected = this.affected.get(finding.kind) ?? new Set();
     this.affected.set(finding.kind, affected.add(finding.transactions[isResponse ? 1 : 0]));
-    const alike = `${finding.kind}, ${finding.class}`;
-    const kept = (this.#kept.get(alike) ?? 0) + 1;
-    this.#kept.set(alike, kept);
-    if (kept <= MAX_EXAMPLES) this.found.push({ ...finding, ...explained(explain()) });
+    if (this.#examples.admits(`${finding.kind}, ${finding.class}`, finding.transactions))
+      this.found.push({ ...finding, ...explained(explain()) });
   }
 }
 

@@ -10,7 +10,7 @@ import { impossibleReads, unexplainedChange } from './impossible-reads.ts';
 import { balancesOf, BALANCES, BALANCES_IF_ANY, withoutBalances } from './balances.ts';
 import { findAccounts, findIncomplete, requestedAccounts, type Snapshot } from './missing-accounts.ts';
 import { accounts, coveredAccounts, transferOf } from './order-of-transfers.ts';
-import { examplesOf, EXPLAINED_PER_KIND, verdictFrom, anomaly } from '../../verdict-from.ts';
+import { Examples, examplesOf, verdictFrom, anomaly } from '../../verdict-from.ts';
 import { extraBudget } from '../../tools/budget.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { having } from '../../checker-description.ts';
@@ -108,6 +108,7 @@ function check(history: History, options: BankOptions): Verdict {
   const totals: number[] = [];
 
   const anomalies: Anomaly[] = [];
+  const examples = new Examples(history.length);
   let reason: string | undefined;
   let largeBalances = 0;
   let unanswered = 0;
@@ -126,29 +127,34 @@ function check(history: History, options: BankOptions): Verdict {
 
     const total = options.total ?? mostFrequentTotal(complete);
     if (total !== undefined) totals.push(total);
-    const report = (kind: Kind, explain: () => Anomaly): void => {
-      if (++counts[kind] <= EXPLAINED_PER_KIND) anomalies.push(explain());
+    const report = (kind: Kind, { row }: Snapshot, explain: () => Anomaly): void => {
+      counts[kind]++;
+      if (examples.admits(kind, [row])) anomalies.push(explain());
     };
     const knownAccounts = new Set(accounts);
     for (const snapshot of snapshots) {
       const read = history.operation(snapshot.row);
       for (const [account, balance] of snapshot.balances) {
         if (!knownAccounts.has(account))
-          report('unexpected account', () => {
+          report('unexpected account', snapshot, () => {
             const [first = snapshot.row] = evidence?.values() ?? [];
             return invalidBalance('unexpected account', [read, history.operation(first)], account, balance);
           });
         else if (typeof balance === 'bigint') largeBalances++;
         else if (typeof balance !== 'number')
-          report('missing balance', () => invalidBalance('missing balance', [read], account, balance));
+          report('missing balance', snapshot, () =>
+            invalidBalance('missing balance', [read], account, balance),
+          );
         else if (balance < 0 && !options.mayBeNegative)
-          report('negative balance', () => invalidBalance('negative balance', [read], account, balance));
+          report('negative balance', snapshot, () =>
+            invalidBalance('negative balance', [read], account, balance),
+          );
       }
     }
     const reference = complete.find(({ sum }) => sum === total);
     for (const { snapshot, missing, proof } of findIncomplete(history, snapshots, accounts, reference))
       if (options.accounts || proof)
-        report('missing balance', () => {
+        report('missing balance', snapshot, () => {
           const rows = [snapshot.row, proof?.row, evidence?.get(missing[0])];
           const operations = rows.flatMap((row) => (row === undefined ? [] : [history.operation(row)]));
           return missingAccounts(operations, missing, snapshot, proof?.sum ?? options.total);
@@ -159,7 +165,7 @@ function check(history: History, options: BankOptions): Verdict {
       }
     for (const snapshot of complete)
       if (total !== undefined && snapshot.sum !== undefined && snapshot.sum !== total)
-        report('wrong total', () =>
+        report('wrong total', snapshot, () =>
           wrongTotal(history, complete, snapshot, total, options.total === undefined ? reference : undefined),
         );
   }

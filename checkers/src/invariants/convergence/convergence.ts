@@ -11,7 +11,7 @@ import { judgeFinalReads, countElements, deliveryTimes } from './acknowledged.ts
 import { Comparison, elementsOf, updateValue } from './contents.ts';
 import { unexplainedRead } from './earlier-reads.ts';
 import { readableNodes, replicaOf, replicasOf, withReadsFrom, type Replicas } from './replicas.ts';
-import { verdictFrom, anomaly, examplesOf, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
+import { verdictFrom, anomaly, Examples, examplesOf } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { ADD, isMissing, UPDATE, WITHOUT_RESULT } from '../../forms.ts';
 import { CAS_REGISTER } from '../../linearizable/models/register.ts';
@@ -88,10 +88,10 @@ function check(history: History, withinMs: number, context: CheckContext): Verdi
   const totals = { acknowledged: 0, missing: 0, found: 0, reads: 0, differing: 0 };
   const anomalies: Anomaly[] = [];
   const kinds = new Map<string, number>();
+  const examples = new Examples(history.length);
   const report = (found: Anomaly): void => {
-    const reported = (kinds.get(found.kind) ?? 0) + 1;
-    kinds.set(found.kind, reported);
-    if (reported <= EXPLAINED_PER_KIND) anomalies.push(found);
+    kinds.set(found.kind, (kinds.get(found.kind) ?? 0) + 1);
+    if (examples.admits(found.kind, found.operations)) anomalies.push(found);
   };
   const keysWith = new Map<string, number>();
   const unread: string[] = [];

@@ -16,7 +16,7 @@ import {
   type Offset,
 } from './log-steps.ts';
 import { uncommittedPolls } from './uncommitted-polls.ts';
-import { verdictFrom, anomaly } from '../../verdict-from.ts';
+import { examplesOf, verdictFrom, anomaly } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { READ_ALL, WITHOUT_RESULT } from '../../forms.ts';
 import { mismatches } from '../../supported-operations.ts';
@@ -96,7 +96,7 @@ function check(history: History): Verdict {
     unseenSends(sendsByKey.get(key) ?? [], pollsByKey.get(key) ?? []),
   );
   return verdictFrom('log', {
-    anomalies: [...anomalies, ...uncommitted].slice(0, EXPLAINED_MAX),
+    anomalies: examplesOf([...anomalies, ...uncommitted]),
     isSuspicious: true,
     reason: unseen.length > 0 ? whyUnseen(unseen) : undefined,
     disproves: ['linearizable'],
@@ -121,9 +121,6 @@ function whyUnseen(unseen: readonly Send[]): string {
   const [{ key, entry }] = unseen;
   return `no poll returned ${count(unseen.length, 'acknowledged send')}, such as ${print(entry.value)} to log ${key}, so a loss cannot be ruled out; poll each log from beginning to end after the last send`;
 }
-
-/** The maximum number of anomalies in a verdict. */
-const EXPLAINED_MAX = 8;
 
 /**
  * The kinds of anomaly, starting with the most serious. Each comes with the phrases used to report its extent, such as

@@ -6,7 +6,7 @@ import { rowsByKey } from '../../history/table.ts';
 import { count } from '../../phrases.ts';
 import { explain, type Kind } from './explain.ts';
 import { NONE, trackElements, type ElementRecords } from './element-records.ts';
-import { verdictFrom } from '../../verdict-from.ts';
+import { Examples, verdictFrom } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { having } from '../../checker-description.ts';
 import { PUT, READ_ALL } from '../../forms.ts';
@@ -22,10 +22,10 @@ export interface SetFullOptions {
 }
 
 /**
- * The maximum number of anomalies of each kind that are explained. The others are only counted. The checker explains
- * the elements that took longest to become permanently visible or to be lost.
+ * For each kind of anomaly, the checker explains this many of the elements that took longest to become permanently
+ * visible or to be lost. It also explains one from each part of the history, and only counts the others.
  */
-const EXPLAINED_PER_KIND = 16;
+const SLOWEST_PER_KIND = 16;
 
 /**
  * Tracks each element of a grow-only set or list. `add` or `append` adds one element, and `read` returns all of them.
@@ -113,9 +113,12 @@ class Tally {
   readonly #untilStable: number[] = [];
   readonly #untilLost: number[] = [];
   readonly #reported = new Map<Kind, ReportedElement[]>();
+  readonly #examples: Examples;
+  readonly #spread: ReportedElement[] = [];
 
   constructor(history: History, mayBeStale: boolean, healedAt: number) {
     this.#history = history;
+    this.#examples = new Examples(history.length, 0);
     this.#healedAt = healedAt;
     this.#mayBeStale = mayBeStale;
     const remove = history.names.indexOf('remove');
@@ -164,8 +167,9 @@ class Tally {
   }
 
   verdict(): Verdict {
-    const anomalies: Anomaly[] = [...this.#reported.values()].flatMap((all) =>
-      all.map(({ kind, element, records }) => explain(this.#history, records, element, kind)),
+    const chosen = new Set([...[...this.#reported.values()].flat(), ...this.#spread]);
+    const anomalies: Anomaly[] = Array.from(chosen, ({ kind, element, records }) =>
+      explain(this.#history, records, element, kind),
     );
     return verdictFrom('set-full', {
       anomalies,
@@ -212,18 +216,19 @@ class Tally {
   }
 
   /**
-   * Counts an anomaly. `delay` is how long the element took to become permanently visible or to be lost. Only the
-   * anomalies with the longest delays are explained later.
+   * Counts an anomaly. `delay` is how long the element took to become permanently visible or to be lost. See
+   * {@link SLOWEST_PER_KIND}.
    */
   #report(kind: Kind, element: number, records: ElementRecords, delay: number): void {
     this.#counts[kind]++;
     if (kind === 'stale' && this.#mayBeStale) return;
-    const reported = this.#reported.get(kind) ?? [];
-    this.#reported.set(kind, reported);
-    if (reported.length < EXPLAINED_PER_KIND) reported.push({ kind, element, records, delay });
+    const found = { kind, element, records, delay };
+    if (this.#examples.admits(kind, [records.known[element]])) this.#spread.push(found);
+    const reported = this.#reported.getOrInsert(kind, []);
+    if (reported.length < SLOWEST_PER_KIND) reported.push(found);
     else {
       const least = reported.reduce((a, b) => (b.delay < a.delay ? b : a));
-      if (delay > least.delay) reported[reported.indexOf(least)] = { kind, element, records, delay };
+      if (delay > least.delay) reported[reported.indexOf(least)] = found;
     }
   }
 

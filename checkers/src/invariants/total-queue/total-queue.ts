@@ -6,7 +6,7 @@ import { rowsByKey } from '../../history/table.ts';
 import { timeApart, atTime, count, keyPhrase, clientName, subject, printed } from '../../phrases.ts';
 import { queueContents, type Element } from './queue-contents.ts';
 import { losses, type Losses, type Missing } from './losses.ts';
-import { EXPLAINED_PER_KIND, verdictFrom, anomaly } from '../../verdict-from.ts';
+import { Examples, verdictFrom, anomaly } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { having, type Form } from '../../checker-description.ts';
 import { ENQUEUE, isMissing, LIST, meansNothing, READ } from '../../forms.ts';
@@ -76,8 +76,9 @@ function check(history: History, mayDuplicate: boolean): Verdict {
   };
   let neverSearched = 0;
   const anomalies: Anomaly[] = [];
-  const report = (kind: 'lost' | 'duplicated' | 'unexpected', explain: () => Anomaly): void => {
-    if (anomalies.filter((each) => each.kind === kind).length < EXPLAINED_PER_KIND) anomalies.push(explain());
+  const examples = new Examples(history.length);
+  const report = (kind: string, operations: readonly number[], explain: () => Anomaly): void => {
+    if (examples.admits(kind, operations)) anomalies.push(explain());
   };
   for (const { rows } of rowsByKey(history)) {
     const queue = queueContents(history, rows);
@@ -91,18 +92,18 @@ function check(history: History, mayDuplicate: boolean): Verdict {
       counts.recovered += Math.max(0, Math.min(element.out.length, element.in.length) - acknowledged);
       const early = unexpected(history, element);
       counts.unexpected += early;
-      if (early > 0) report('unexpected', () => explainUnexpected(history, element));
+      if (early > 0) report('unexpected', element.out, () => explainUnexpected(history, element));
       const { surplus, first } = duplicates(history, element, early);
       counts.duplicated += surplus;
       if (surplus > 0 && !mayDuplicate)
-        report('duplicated', () => explainDuplicate(history, element, early, first));
+        report('duplicated', element.out, () => explainDuplicate(history, element, early, first));
     }
     const { lost, unaccounted, certain, collective, ...others } = losses(history, queue);
     counts.lost += lost;
     counts['unaccounted for'] += unaccounted;
     neverSearched += others.neverSearched;
-    for (const missing of certain) report('lost', () => explainLost(history, missing));
-    if (collective) report('lost', () => explainLostTogether(history, collective));
+    for (const missing of certain) report('lost', missing.element.in, () => explainLost(history, missing));
+    if (collective) anomalies.push(explainLostTogether(history, collective));
   }
 
   // These missing elements may have been removed by dequeues with unknown outcomes, so their loss cannot be proved.

@@ -4,7 +4,7 @@ import type { History } from '../../history.ts';
 import { NOTHING, NULL, sameCodes } from '../../history/values.ts';
 import { timeApart, atTime, keyPhrase, clientName, subject, printed } from '../../phrases.ts';
 import { inBatches } from './batches.ts';
-import { anomaly, verdictFrom } from '../../verdict-from.ts';
+import { Examples, anomaly, verdictFrom } from '../../verdict-from.ts';
 import { withOriginalIds } from '../../restrict-to.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { isStatus, SUCCESS } from '../../forms.ts';
@@ -42,8 +42,6 @@ const ID: Form = {
   description: 'an id',
 };
 
-const EXPLAINED = 16;
-
 function checkWithBatches(history: History): Verdict {
   const batches = inBatches(history);
   if (!batches) return check(history);
@@ -67,6 +65,7 @@ function check(history: History): Verdict {
   const firstRows = new Map<number, Map<number, number>>();
   const duplicateIds = new Set<string>();
   const anomalies: Anomaly[] = [];
+  const examples = new Examples(history.length);
   let attempted = 0;
   let given = 0;
   let copies = 0;
@@ -87,7 +86,7 @@ function check(history: History): Verdict {
     }
     copies++;
     duplicateIds.add(`${key} ${id}`);
-    if (anomalies.length < EXPLAINED) anomalies.push(duplicate(history, firstRow, row));
+    if (examples.admits('', [firstRow, row])) anomalies.push(duplicate(history, firstRow, row));
   }
   return verdictFrom('unique ids', {
     anomalies,

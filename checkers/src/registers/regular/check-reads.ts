@@ -3,7 +3,7 @@ import { extent, passive } from '../../extent.ts';
 import type { History } from '../../history.ts';
 import { REGISTER_ACTIONS } from '../../linearizable/models/register.ts';
 import { registerSteps } from '../../linearizable/register/steps.ts';
-import { EXPLAINED_PER_KIND, verdictFrom } from '../../verdict-from.ts';
+import { examplesAmong, EXPLAINED_PER_KIND, verdictFrom } from '../../verdict-from.ts';
 import { explainConflict, explainRead } from './explain.ts';
 import { judgeReads, type JudgedReads } from './judge-reads.ts';
 import { writeOrderConflicts } from './write-order.ts';
@@ -29,7 +29,7 @@ export function checkReads(
     : [];
   return verdictFrom(name, {
     anomalies: [
-      ...checked.wrong.slice(0, EXPLAINED_PER_KIND).map((row) => explainRead(checked, row)),
+      ...examplesAmong(checked.wrong, (row) => [row]).map((row) => explainRead(checked, row)),
       ...conflicts.slice(0, EXPLAINED_PER_KIND).map((conflict) => explainConflict(checked, conflict)),
     ],
     reason: missingEvidence(name, checked, hasComparisons),

@@ -15,7 +15,7 @@ import type { History, Operation } from '../../history.ts';
 import { rowsByKey } from '../../history/table.ts';
 import { print } from '../../linearizable/models/print.ts';
 import { atTime, clientName, keyPhrase, subject, writeOf, printed } from '../../phrases.ts';
-import { anomaly, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
+import { anomaly, examplesAmong } from '../../verdict-from.ts';
 import { valueWrittenBy, VisibleWrites, type Look, type Tolerance } from './visible-writes.ts';
 import { phrase } from '../../phrase.ts';
 
@@ -98,8 +98,8 @@ export function judgeComparisons(
   registers: Iterable<Register>,
   isSafe = false,
 ): { readonly judged: number; readonly anomalies: Anomaly[]; readonly extents: readonly Extent[] } {
-  const anomalies: Anomaly[] = [];
-  let [judged, wrong] = [0, 0];
+  const wrong: { readonly writes: VisibleWrites; readonly comparison: Comparison }[] = [];
+  let judged = 0;
   for (const { writes, comparisons } of registers)
     for (const comparison of comparisons) {
       if (isSafe && (comparison.shownBy.length > 0 || !writes.overlapping(comparison).next().done)) continue;
@@ -107,10 +107,13 @@ export function judgeComparisons(
       const isWrong = comparison.isRefused
         ? otherValues(writes, comparison).next().done
         : !writes.mayHaveSeen(comparison, comparison.expected);
-      if (isWrong && wrong++ < EXPLAINED_PER_KIND) anomalies.push(explain(writes, comparison));
+      if (isWrong) wrong.push({ writes, comparison });
     }
+  const anomalies = examplesAmong(wrong, ({ comparison }) => [comparison.operation.id]).map(
+    ({ writes, comparison }) => explain(writes, comparison),
+  );
   const effect = 'found values that the register could not hold';
-  return { judged, anomalies, extents: extent(wrong, judged, 'compare-and-sets', effect) };
+  return { judged, anomalies, extents: extent(wrong.length, judged, 'compare-and-sets', effect) };
 }
 
 function explain(writes: VisibleWrites, comparison: Comparison): Anomaly {

@@ -1,3 +1,4 @@
+import { Examples } from '../../verdict-from.ts';
 import { components, type Components } from './components.ts';
 import { addEdge, graphOf, emptyEdges, RT, RW, SO, JUNCTION, WR, WW, type Edges } from './graph.ts';
 import { FAMILIES, type AnomalyClass, type Family, type Requirement } from '../levels.ts';
@@ -76,8 +77,10 @@ export interface CycleReport {
 }
 
 export const FAMILY_LABELS: Readonly<Record<Family, number>> = { data: 0, process: SO, realtime: SO | RT };
-/** The maximum number of example cycles that are reported for each class of anomaly. */
-const MAX_EXAMPLES = 4;
+/** The number of example cycles that are always reported for each class of anomaly. */
+const FIRST_EXAMPLES = 4;
+/** The number of edges that each search for examples may visit, however many other searches have visited. */
+const LEAST_BUDGET = 2_000_000;
 /**
  * The number of edges that the search for example cycles may visit. This budget does not limit the test of whether a
  * cycle exists.
@@ -156,7 +159,7 @@ function findInFamily(
       labels | extra,
       through,
       budget,
-      isKnown(kind),
+      isKnown(kind) ? undefined : spreadOver(cyclic, (v) => v),
     );
     exists.set(`${family} ${kind}`, result.exists);
     anomalies.push(...result.cycles.map((cycle) => nameCycle(stepsOf(cyclic, cycle, (v) => v))));
@@ -170,7 +173,7 @@ function findInFamily(
     (0xff & ~(SO | RT)) | extra,
     RW,
     budget,
-    isKnown('fork'),
+    isKnown('fork') ? undefined : spreadOver(cyclic, (v) => v >> 1),
   );
   exists.set(`${family} fork`, forks.exists);
   anomalies.push(...forks.cycles.map((cycle) => nameCycle(stepsOf(cyclic, cycle, (v) => v >> 1))));
@@ -179,9 +182,22 @@ function findInFamily(
   return distinct(anomalies);
 }
 
+/** Returns a function that says whether a component is the first to reach into some part of the history. */
+function spreadOver(
+  { original, transactions }: CyclicPart,
+  transactionOf: (node: number) => number,
+): (members: Int32Array) => boolean {
+  const examples = new Examples(original[transactions - 1] + 1, 0);
+  return (members) =>
+    examples.admits(
+      '',
+      Array.from(members, transactionOf).flatMap((v) => (v < transactions ? original[v] : [])),
+    );
+}
+
 /**
- * Finds the strongly connected components of a graph, using only the edges with the given labels. For each of the first
- * few components, it also finds a shortest cycle.
+ * Finds the strongly connected components of a graph, using only the edges with the given labels. If `isElsewhere` is
+ * given, it also finds a shortest cycle in each of the first few components, and in the others that the function selects.
  */
 function searchComponents(
   edges: Edges,
@@ -189,19 +205,23 @@ function searchComponents(
   labels: number,
   through: number,
   budget: EdgeBudget,
-  withoutExamples: boolean,
+  isElsewhere: ((members: Int32Array) => boolean) | undefined,
 ): { exists: boolean; cycles: Cycle[] } {
   const graph = graphOf(nodes, edges, labels | JUNCTION);
   const parts = components(graph);
   const cycles: Cycle[] = [];
-  if (!withoutExamples) {
+  if (isElsewhere) {
     const search = createSearch(nodes);
     // Allow a minimum budget, so that an example is found for every class of cycle that exists, even if the shared
     // budget is exhausted.
-    const own = { edges: Math.max(budget.edges, 2_000_000) };
-    for (let c = 0; c < parts.count && cycles.length < MAX_EXAMPLES; c++) {
+    const own = { edges: Math.max(budget.edges, LEAST_BUDGET) };
+    // The further examples leave the shared budget alone, because it also serves to decide which classes exist.
+    const further = { edges: LEAST_BUDGET };
+    for (let c = 0; c < parts.count && further.edges > 0; c++) {
       const members = parts.nodes.subarray(parts.start[c], parts.start[c + 1]);
-      const { cycle } = shortestCycle(graph, parts.of, members, through, own, search);
+      const isFirst = cycles.length < FIRST_EXAMPLES;
+      if (!isElsewhere(members) && !isFirst) continue;
+      const { cycle } = shortestCycle(graph, parts.of, members, through, isFirst ? own : further, search);
       if (cycle) cycles.push(cycle);
     }
     budget.edges = Math.min(budget.edges, own.edges);

@@ -93,7 +93,7 @@ export function checkListAppend(
 }
 
 function judge(txns: Transactions, level: Level, budget: Budget, defersMap = false): TransactionVerdict {
-  const findings = new Findings();
+  const findings = new Findings(txns.length);
   const writers = writersOf(txns);
   const order = listOrderOf(txns, writers);
 

@@ -5,7 +5,7 @@ import { Budget, whyUnknown } from '../../tools/budget.ts';
 import { atTime, count, clientName, subject } from '../../phrases.ts';
 import { snapshotsOf, type Snapshot, type Snapshots } from './snapshots.ts';
 import { unwrittenReads } from './unwritten.ts';
-import { verdictFrom, EXPLAINED_PER_KIND } from '../../verdict-from.ts';
+import { examplesAmong, examplesOf, verdictFrom } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { malformedSteps } from '../supported-steps.ts';
 import { REGISTER } from '../../linearizable/models/register.ts';
@@ -79,7 +79,7 @@ function check(history: History, context: CheckContext): Verdict {
   const unwritten = forks.length === 0 && !budget.reason ? unwrittenReads(history) : [];
   if (unwritten.length > 0)
     return verdictFrom('long fork', {
-      anomalies: unwritten.slice(0, EXPLAINED_PER_KIND),
+      anomalies: examplesOf(unwritten),
       disproves: ['serializable', 'snapshot isolation'],
       extents: extent(
         unwritten.length,
@@ -97,7 +97,9 @@ function check(history: History, context: CheckContext): Verdict {
         ? `${count(writtenTwice.size, 'key')} had more than one write, so reads do not show the order of writes; write each key once`
         : undefined;
   return verdictFrom('long fork', {
-    anomalies: forks.slice(0, EXPLAINED_PER_KIND).map((fork) => explain(history, snapshots, fork)),
+    anomalies: examplesAmong(forks, ([a, b]) => [a.row, b.row]).map((fork) =>
+      explain(history, snapshots, fork),
+    ),
     reason,
     disproves: ['serializable', 'snapshot isolation'],
     extents: extent(

@@ -175,7 +175,7 @@ function checkLevel(
   context?: CheckContext,
 ): TransactionVerdict {
   const name = `rw-register ${level}`;
-  const findings = new Findings();
+  const findings = new Findings(txns.length);
   const results: Results = { refuted: [], proven: [], anomalies: [], facts: {}, cycles: {} };
   const levels = (): Consistency => levelsOf(findings, results);
   const reason = withinBudget(
