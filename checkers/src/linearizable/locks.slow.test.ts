@@ -27,7 +27,7 @@ const actions = fc.record({
       process: fc.nat(3),
       unexpectedDraw: fc.nat(9),
       wrongDraw: fc.nat(19),
-      answer: fc.constantFrom(true, false, 0, 1, 2, 3),
+      answer: fc.constantFrom(true, false, 1, 2, 3),
       outcome: fc.constantFrom('ok', 'ok', 'ok', 'ok', 'ok', 'ok', 'fail', 'info', 'info that happened'),
     }),
     { maxLength: 10 },

@@ -1,6 +1,8 @@
 import { ILLEGAL, type KnownModel } from '../../model.ts';
-import { SUCCESS, SUCCESS_OR_COUNT } from '../../forms.ts';
-import type { Operation } from '../../history.ts';
+import { SUCCESS } from '../../forms.ts';
+import type { MalformedOperation } from '../../checker-description.ts';
+import type { History, Operation } from '../../history.ts';
+import { decode } from '../../history/values.ts';
 
 export type LockOps = {
   /**
@@ -36,12 +38,26 @@ export function fencingToken(output: unknown): number | bigint | undefined {
 }
 
 /**
+ * Yields the operations that returned 0, unless some result is a larger number than 1. Without such a result, 0 may be a
+ * rejection, as it is for `SETNX` in Redis, rather than the first fencing token.
+ */
+export function* zerosAsAnswers({ output, values }: History): Generator<MalformedOperation> {
+  const results = Array.from(output, (code) => decode(code, values));
+  if (results.some((result) => (fencingToken(result) ?? 0) > 1)) return;
+  for (const [id, found] of results.entries())
+    if (found === 0) yield { id, at: 'return', expected: 'the result to be true or false', found };
+}
+
+/**
  * The model of a lock that only its owner can release, and whose fencing token increases with every acquire. A
  * protected resource can use the tokens to reject a former owner that does not know that it has lost the lock.
  */
 export const lock: KnownModel<LockOps, LockState> = {
   name: 'lock',
-  description: { operations: { acquire: { output: SUCCESS }, release: { output: SUCCESS_OR_COUNT } } },
+  description: {
+    operations: { acquire: { output: SUCCESS }, release: { output: SUCCESS } },
+    findMalformed: zerosAsAnswers,
+  },
   initial: { holder: undefined, token: -Infinity },
   step({ holder, token }, op) {
     const isAnswered = op.outcome === 'ok';

@@ -1,10 +1,10 @@
 import { ILLEGAL, type KnownModel } from '../../model.ts';
 import { registerClosure } from './register-closure.ts';
-import { SUCCESS_OR_COUNT } from '../../forms.ts';
+import { SUCCESS } from '../../forms.ts';
 import { having, type MalformedOperation } from '../../checker-description.ts';
 import type { History, Operation } from '../../history.ts';
 import { canonical } from '../../history/values.ts';
-import { fencingToken } from './lock.ts';
+import { fencingToken, zerosAsAnswers } from './lock.ts';
 
 export type MutexOps = {
   /**
@@ -22,7 +22,8 @@ export type MutexOps = {
 export const mutex: KnownModel<MutexOps, boolean> = {
   name: 'mutex',
   description: {
-    operations: { acquire: { output: SUCCESS_OR_COUNT }, release: { output: SUCCESS_OR_COUNT } },
+    operations: { acquire: { output: SUCCESS }, release: { output: SUCCESS } },
+    findMalformed: zerosAsAnswers,
     suggestedBy: having(['acquire'], ['release']),
     findUnsuitable: tokenThatGoesBack,
   },
