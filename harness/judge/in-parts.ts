@@ -188,15 +188,26 @@ function merged(verdicts: readonly (Verdict & { readonly levels?: Levels })[]): 
   };
 }
 
-/** The facts that are bounds on staleness. A bound that is a text says that it could not be measured. */
+/** The facts that measure staleness. Each is a number, or a range such as `2 to 3` or `at least 2`. */
 const BOUNDS = ['k', 'Δ, ms'];
+
+/** Returns the maximum of several such measurements, in the same form. */
+function maximumOf(bounds: readonly unknown[]): number | string {
+  const ranges = bounds.map((bound) => {
+    const [from = '', to = from] = String(bound)
+      .replace(/^at least (.*)/, '$1 to Infinity')
+      .split(' to ');
+    return { low: Number(from), high: Number(to) };
+  });
+  const [low, high] = [Math.max(...ranges.map((one) => one.low)), Math.max(...ranges.map((one) => one.high))];
+  return low === high ? low : high === Infinity ? `at least ${low}` : `${low} to ${high}`;
+}
 
 /** Returns the facts that are true of the whole history. Counts and measurements of single parts are left out. */
 function factsOf(verdicts: readonly Verdict[]): Verdict['facts'] {
   const entries = Object.entries(verdicts[0]?.facts ?? {}).flatMap(([name, first]) => {
     const all = verdicts.flatMap(({ facts }) => facts[name] ?? []);
-    if (BOUNDS.includes(name))
-      return [[name, all.find((one) => typeof one === 'string') ?? Math.max(...(all as number[]))] as const];
+    if (BOUNDS.includes(name)) return [[name, maximumOf(all)] as const];
     return typeof first === 'string' && all.every((one) => one === first) ? [[name, first] as const] : [];
   });
   return Object.fromEntries(entries);
