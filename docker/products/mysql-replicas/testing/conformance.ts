@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
-import { NotApplied, type Node, type Runtime, type System } from '../../../../harness/index.ts';
+import { NotApplied, type Node, type Runtime, type System, type Time } from '../../../../harness/index.ts';
 import { testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 import { realTime } from '../../../../harness/support/time-real.ts';
 import sessions from '../../../../workloads/sessions.ts';
-import { queryOnce } from '../../../shared/mysql/mysql-session.ts';
+import { connectTo, queryOnce } from '../../../shared/mysql/mysql-session.ts';
 import { inSession, newSession, testSessionTokens } from '../../../shared/testing/sessions.ts';
 import { ADMIN } from '../operator.ts';
 
@@ -17,6 +17,26 @@ export function replicasConformance(system: System, runtime: Runtime, failingDis
   const settings = { options: {}, bug: undefined, runtime: runtime.name };
   const context = { settings, time: realTime(), signal: new AbortController().signal };
   testSessionTokens(product);
+
+  test('the operator gives up on a server that does not answer, and repairs the others', async () => {
+    const primary = product.node('n1');
+    // The operator's deadlines expire five times as fast.
+    const time: Time = { ...context.time, after: (ms, then) => context.time.after(ms / 5, then) };
+    // A server cannot become read-only while a table is locked for writing.
+    const holder = await connectTo(ADMIN, primary, settings, context.signal);
+    try {
+      await holder.query('LOCK TABLES test.registers WRITE', [], context.signal);
+      await expect(system.admin?.['failover']?.run(primary, { ...context, time })).rejects.toThrow(/gave up/);
+      for (const name of ['n2', 'n3']) await product.waitUntilReady(product.node(name));
+    } finally {
+      holder.close();
+    }
+    // The abandoned statement may still take effect, unless the server has noticed that its client is gone.
+    const statements = 'SELECT 1 FROM information_schema.processlist WHERE info LIKE "SET GLOBAL%"';
+    await until(async () => (await queryOnce(ADMIN, primary, statements, context)).length === 0);
+    await system.repair?.(primary, context);
+    expect(await product.leaders()).toEqual([{ node: 'n1' }]);
+  });
 
   test('a failover loses a write everywhere, and only MariaDB takes its token for reached', async () => {
     const [one, other] = [await product.openClient(sessions, 'n1'), await product.openClient(sessions, 'n2')];
