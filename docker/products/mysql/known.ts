@@ -47,4 +47,15 @@ export const known: readonly KnownProblem[] = [
       printed: ['This server was declared online'],
     },
   },
+  {
+    signature: NO_RECOVERY,
+    reason:
+      'If transactions wait for all members, the whole group can stop while a server is joining, so that it never comes online.',
+    issue: 'docker/products/mysql/README.md#behavior-to-be-aware-of',
+    when: {
+      options: { consistency: ['after', 'before-and-after'] },
+      message: ['ER_GRP_TRX_CONSISTENCY_NOT_ALLOWED'],
+      printed: ['Distributed recovery will transfer data'],
+    },
+  },
 ];
