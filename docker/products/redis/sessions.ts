@@ -11,8 +11,8 @@ const keyOf = (key: Key): string => `sessions/${key}`;
 
 /**
  * The client for the `sessions` workload. A session's token is an offset in the replication stream. The client polls
- * the server's offset, because `WAIT` counts only the writes made on its own connection. The token cannot reveal that a
- * failover lost a write, because the new primary's offset keeps growing and eventually passes the offset of that write.
+ * the server's offset, because `WAIT` counts only the writes made on its own connection. The token does not always reveal
+ * that a failover lost a write, because the new primary's offset keeps growing and eventually passes that of the write.
  */
 export const offsetsClient = sessionsClient<number>((connection) => {
   const connections = new ConnectionPool();
@@ -28,9 +28,11 @@ export const offsetsClient = sessionsClient<number>((connection) => {
         ? 'behind'
         : { value: value === null ? null : Number(value), token: offset };
     },
-    async write(key, value, _, signal) {
+    async write(key, value, token, signal) {
       const primary = await primaryOf(connection, connections, signal);
       const server = await connections.get(primary.address('redis'), signal);
+      // After a failover, a session may be far ahead of every server, and could not read until the offsets had caught up.
+      if (offsetOf(await server.send(INFO, signal)) < (token ?? 0)) return 'behind';
       await server.send(value === null ? ['DEL', keyOf(key)] : ['SET', keyOf(key), `${value}`], signal);
       await waitForReplicas(server, connection.settings, signal);
       // Read the replication offset in a separate command, because an offset read inside the write's transaction would

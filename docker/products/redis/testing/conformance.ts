@@ -1,13 +1,14 @@
 import { expect, test } from 'vitest';
-import type { Node, Runtime, System } from '../../../../harness/index.ts';
+import { NotApplied, type Node, type Runtime, type System } from '../../../../harness/index.ts';
 import queue from '../../../../workloads/queue.ts';
 import register from '../../../../workloads/register.ts';
+import sessions from '../../../../workloads/sessions.ts';
 import uniqueIds from '../../../../workloads/unique-ids.ts';
 import { testForms } from '../../../shared/testing/forms.ts';
 import { testStoredData } from '../../../shared/testing/stored-data.ts';
 import { sendOnce } from '../connection.ts';
 import { checkRandomCommands } from '../random-commands/random-commands.ts';
-import { testSessionTokens } from '../../../shared/testing/sessions.ts';
+import { inSession, newSession, testSessionTokens } from '../../../shared/testing/sessions.ts';
 import { testWorkloads } from '../../../shared/testing/workloads.ts';
 import { invocation, testCluster, until } from '../../../../harness/provision/testing/test-cluster.ts';
 
@@ -27,6 +28,13 @@ export function sentinelConformance(
   testForms(redis);
   if (!thorough) return;
   testSessionTokens(redis);
+
+  test('a session that is ahead of the primary is told so, and starts anew', async () => {
+    const client = await redis.openClient(sessions, 'n1');
+    const session = { ...newSession(), token: 1e15 };
+    await expect(client.write(inSession(session, 'ahead', 1))).rejects.toBeInstanceOf(NotApplied);
+    expect(await until(() => client.read(inSession(session, 'ahead')).catch(() => undefined))).toBe(null);
+  });
 
   const send = (node: Node, ...command: string[]) => sendOnce(node, 'redis', command, redis.context());
   testStoredData(
