@@ -117,7 +117,7 @@ export function meansNothing(value: unknown): boolean {
 function meansFailure(value: unknown): boolean {
   return (
     typeof value === 'string' &&
-    /^(false|no|busy|locked|held|taken|denied|refused|rejected|conflict|mismatch|fail(ed|ure)?|err(or)?\b.*|unknown|unavailable|timed?.?out|(not|already)[-_ ].*)$/i.test(
+    /^(false|no|busy|locked|held|taken|denied|refused|rejected|conflict|mismatch|fail(ed|ure)?|err(or)?([: ].*)?|unknown|unavailable|timed?.?out|(not|already)[-_ ].*)$/i.test(
       value,
     )
   );
@@ -156,21 +156,26 @@ function reportsFailure(value: unknown, depth: number = FORM_DEPTH): boolean {
  */
 export function statesFailure(value: unknown): boolean {
   if (typeof value !== 'object' || value === null) return meansFailure(value) && !meansNothing(value);
+  if (Array.isArray(value)) return value[0] === 'error';
+  const isErrorStatus = (part: unknown): boolean => typeof part === 'number' && part >= 400 && part < 600;
   return Object.entries(value).some(
     ([name, part]) =>
-      (name === 'error' && Boolean(part)) ||
-      (/^status(_?code)?$/i.test(name) && (meansFailure(part) || (part >= 400 && part < 600))) ||
-      (/^(ok|success|succeeded|acknowledged|applied)$/.test(name) && part === false),
+      (name === 'error' && Boolean(part) && !(Array.isArray(part) && part.length === 0)) ||
+      (/^status(_?code)?$/i.test(name) && (meansFailure(part) || isErrorStatus(part))) ||
+      (/^(ok|success|succeeded|acknowledged|applied)$/.test(name) && (part === false || part === 0)),
   );
 }
 
 /** Returns whether a result may say that nothing was changed, as `0`, `"0"`, `[0]` and `{"rowCount": 0}` do. */
-function countsNothing(value: unknown): boolean {
+export function countsNothing(value: unknown): boolean {
   const isZero = (part: unknown): boolean => part === 0 || part === 0n || part === '0';
   // A pair is usually a compare-and-set that repeats its input.
   if (typeof value !== 'object' || value === null || (Array.isArray(value) && value.length === 2))
     return isZero(value);
-  const parts = Object.values(value);
+  // A code of 0 usually stands for success.
+  const parts = Object.entries(value).flatMap(([name, part]) =>
+    /code|status|err/i.test(name) ? [] : [part],
+  );
   return parts.some(isZero) && parts.every((part) => isZero(part) || (part !== true && !isNumber(part)));
 }
 

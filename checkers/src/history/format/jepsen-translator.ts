@@ -1,4 +1,5 @@
 import { printJson } from '../../exact-json.ts';
+import { statesFailure } from '../../forms.ts';
 import type { HistoryEvent, Key, Mark } from '../../history.ts';
 import { canonical, keyOf } from '../values.ts';
 import { isNemesis, type Clients } from './clients.ts';
@@ -17,7 +18,7 @@ export interface JepsenOptions extends Semantics {
 /**
  * Translates Jepsen's events. Client events become {@link HistoryEvent}s, and nemesis events become {@link Mark}s. If
  * the completion of a compare-and-set echoes its input, the output is set to `true`. The value of a completed write is
- * dropped, because Jepsen only echoes the input there.
+ * dropped, because Jepsen only echoes the input there, unless it says whether the write succeeded.
  */
 export class JepsenTranslator implements Translator {
   readonly #options: JepsenOptions;
@@ -62,7 +63,7 @@ export class JepsenTranslator implements Translator {
     } else if (type === 'ok') {
       if (f === 'cas') value = event.refused !== true && (Array.isArray(plain) || (plain ?? true));
       else if (WITHOUT_OUTPUT.has(f))
-        value = typeof plain === 'boolean' && !this.#hasBooleans ? plain : undefined;
+        value = (typeof plain === 'boolean' ? !this.#hasBooleans : statesFailure(plain)) ? plain : undefined;
       else if (f === 'read' && (plain ?? null) === null) {
         if (this.#options.nilRead === 'nothing known')
           [outcome, value, reason] = ['fail', undefined, 'nil: the value is unknown'];

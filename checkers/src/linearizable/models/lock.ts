@@ -1,5 +1,5 @@
 import { ILLEGAL, type KnownModel } from '../../model.ts';
-import { SUCCESS } from '../../forms.ts';
+import { countsNothing, SUCCESS } from '../../forms.ts';
 import type { MalformedOperation } from '../../checker-description.ts';
 import type { History, Operation } from '../../history.ts';
 import { decode } from '../../history/values.ts';
@@ -38,14 +38,16 @@ export function fencingToken(output: unknown): number | bigint | undefined {
 }
 
 /**
- * Yields the operations that returned 0, unless some result is a larger number than 1. Without such a result, 0 may be a
- * rejection, as it is for `SETNX` in Redis, rather than the first fencing token.
+ * Yields the operations that returned a count of 0, if others of the same name returned something like 1 or `true`, and
+ * no result is larger. Then 0 may be a rejection, as it is for `SETNX` in Redis, rather than a fencing token.
  */
-export function* zerosAsAnswers({ output, values }: History): Generator<MalformedOperation> {
+export function* zerosAsAnswers({ f, output, values }: History): Generator<MalformedOperation> {
   const results = Array.from(output, (code) => decode(code, values));
   if (results.some((result) => (fencingToken(result) ?? 0) > 1)) return;
+  const counting = new Set(f.filter((_, id) => results[id] && !countsNothing(results[id])));
   for (const [id, found] of results.entries())
-    if (found === 0) yield { id, at: 'return', expected: 'the result to be true or false', found };
+    if (counting.has(f[id]) && countsNothing(found))
+      yield { id, at: 'return', expected: 'the result to be true or false', found };
 }
 
 /**
