@@ -60,6 +60,8 @@ test.for([
   ['pg://db/?user=a\\u0026password=pw\\u0026x=1', 'pg://db/?user=a\\u0026password=[masked]\\u0026x=1'],
   ['pg://db/?sslpassword=pw', 'pg://db/?sslpassword=[masked]'],
   ['cannot reach mysql://app:beginn…', 'cannot reach mysql://app:[masked]…'],
+  ['pg://root@n1:26257,root@n2:26257/db?allowEmptyPassword=true', undefined],
+  ['ssh://git@example.com:org/repo.git@v1', undefined],
   ['http://n1:8080/users/ada@example.com', undefined],
   ['http://[::1]:80/@ada and ssh://ada@n1:22', undefined],
   ['file:///app/node_modules/@scope/a.js:3:7', undefined],

@@ -21,7 +21,7 @@ const LABEL_LENGTH = 60;
  * have been encoded, and so may the user's name contain an `@`. The URL may have been cut off, or escaped for JSON.
  */
 const URL_PASSWORD =
-  /:\\?\/\\?\/[^\s\0/:"[]{0,256}:(?:([^\s\0/"]{1,2048})@|(?!\d+\b)([^\s\0"@…]{1,256})[@…])|(?:[?&;]|\\u0026)[\w.-]{0,30}(?:password|passwd|pwd)=([^\s\0&;"'\\]{1,2048})/dgi;
+  /:\\?\/\\?\/[^\s\0/:@"[]{0,256}(?::(?:([^\s\0/"]{1,2048})@|(?!\d+\b)([^\s\0"@…]{1,256})[@…])|@[^\s\0/:@"[]{1,256}:(?!\d+\b)([^\s\0/"]{1,2048})@)|(?:[?&;]|\\u0026)[\w.-]{0,30}(?:password|passwd|pwd)=(?!(?:true|false)\b)([^\s\0&;"'\\]{1,2048})/dgi;
 const MAY_HAVE_URL = String.raw`:\\?/\\?/|(?:[Ww](?:or)?d|W(?:OR)?D)=`;
 /** A secret that was cut off is recognized if at least this many characters of it precede the `…`. */
 const LEAST_PREFIX = 8;

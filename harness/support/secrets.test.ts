@@ -31,8 +31,8 @@ test('paths, commits and ordinary settings are not secrets', () => {
   };
   addVariables(variables);
   addRecipe({ command: ['server', '--auth', 'scram-sha-256', '--no-password', '--listen-address'] });
-  addOptions({ 'key-type': 'big-integer', secrets: 'SOME_NAME', shardKey: 'user_id' });
-  const text = `${Object.values(variables).join(' ')} scram-sha-256 --listen-address big-integer SOME_NAME user_id`;
+  addOptions({ 'key-type': 'big-integer', secrets: 'SOME_NAME', shardKey: 'userId' });
+  const text = `${Object.values(variables).join(' ')} scram-sha-256 --listen-address big-integer SOME_NAME userId`;
   expect(masked(text)).toBe(text);
 });
 

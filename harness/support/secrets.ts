@@ -30,8 +30,8 @@ const OF_PROJECT = /^(GIT_(AUTHOR|COMMITTER)_|npm_package_)|(^|_)(SHA1?|COMMIT|R
 const SETTING = String.raw`(?:pass(?:word|wd|phrase)?|pwd|secret|token|credentials?|masterauth|(?:api|access|private|secret)[_.-]?key|dsn|webhook)`;
 const SECRET_OPTION = new RegExp(`${SETTING}$`, 'i');
 /** Matches the names of options that hold a secret unless their value is a word or a number, as in `shard-key=id`. */
-const KEY_OPTION = /(key|salt|pepper|cookie|auth)$/i;
-const WORDS = /^([a-z]+|\d+)([_.-]([a-z]+|\d+))*$/;
+const KEY_OPTION = /(key|salt|pepper|cookie)$/i;
+const WORDS = /^([a-z]+|\d+)([A-Z][a-z]+|[_.-]([a-z]+|\d+))*$/;
 /** Matches the value of such a setting in a command, a configuration file or a connection string. */
 const SECRET_SETTING = new RegExp(
   String.raw`(?:${SETTING}["']?[ \t]*[=:][ \t]*|(?:--|^[ \t]*)[\w.-]{0,60}${SETTING}[ \t]+)(?:"([^"\n]+)"|'([^'\n]+)'|([^\s"'$=:-][^\s"';&]*))`,
