@@ -7,6 +7,9 @@
 /** The signatures of a system that does not work again after the faults. Which one applies depends on what it did before. */
 export const NO_RECOVERY = ['*/recovery', '*/no verdict/recovery', '*/no verdict/could not run'];
 
+/** Like {@link NO_RECOVERY}, but without a cluster that works again and has suffered lasting damage. */
+export const STAYS_DOWN = ['*/recovery/no recovery', '*/no verdict/recovery', '*/no verdict/could not run'];
+
 /** The signatures of a node that exits by itself. Which one applies depends on when it does. */
 export const EXITS = ['*/crash', ...NO_RECOVERY];
 

@@ -1,5 +1,11 @@
 import type { KnownProblem } from 'labrys';
-import { evenWithoutFaults, inWorkloads, NO_RECOVERY, STALE_READS } from '../../shared/signatures.ts';
+import {
+  evenWithoutFaults,
+  inWorkloads,
+  NO_RECOVERY,
+  STALE_READS,
+  STAYS_DOWN,
+} from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
@@ -48,7 +54,7 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    signature: NO_RECOVERY,
+    signature: STAYS_DOWN,
     reason:
       'If transactions wait for all members, the whole group can stop while a server is joining, so that it never comes online.',
     issue: 'docker/products/mysql/README.md#behavior-to-be-aware-of',

@@ -1,8 +1,6 @@
 import type { KnownProblem } from 'labrys';
-import { evenWithoutFaults, LOST_WRITES, POWER_FAILURES } from '../../shared/signatures.ts';
+import { evenWithoutFaults, LOST_WRITES, POWER_FAILURES, STAYS_DOWN } from '../../shared/signatures.ts';
 
-/** Unlike the shared `NO_RECOVERY`, these signatures do not include a cluster that has suffered lasting damage. */
-const STAYS_DOWN = ['*/recovery/no recovery', '*/no verdict/recovery', '*/no verdict/could not run'];
 const kindsOf = (check: string, ...kinds: readonly string[]): readonly string[] =>
   kinds.map((kind) => `${check}/${kind}`);
 
