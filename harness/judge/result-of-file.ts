@@ -1,7 +1,7 @@
 import type { History, MapLine, Verdict } from 'knossos-js';
 import { escapeControls } from 'knossos-js/results';
 import type { Result } from '../record/result.ts';
-import { checkedOf, type Checked } from './checked.ts';
+import { checkedOf, withinLimit, type Checked } from './checked.ts';
 import { faultsOf } from './counterexample.ts';
 import { violatedPart } from './result-of.ts';
 import { summarize } from './sentence.ts';
@@ -44,7 +44,7 @@ export function resultOfFile({
     {
       checker,
       valid,
-      anomalies: examined.verdict.anomalies.slice(0, MAX_ANOMALIES),
+      anomalies: withinLimit(examined.verdict.anomalies),
       facts,
       reason,
       extents,
@@ -84,9 +84,6 @@ export function resultOfFile({
     files: {},
   };
 }
-
-/** The maximum number of anomalies in the result. The output of `--json` includes all of them. */
-const MAX_ANOMALIES = 100;
 
 /** Returns the first anomaly without any operations, so that the summary consists only of the checker's explanation. */
 function firstAnomaly([anomaly]: Verdict['anomalies']) {

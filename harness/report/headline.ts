@@ -144,8 +144,8 @@ export function countAnomalies({ facts, anomalies }: Verdict): {
   /** The formatted count, such as `3 of 40 keys` or `2 anomalies`. */
   readonly text: string;
 } {
-  // Prefer the checker's own count of keys with violations, because the checker lists anomalies for only the first few
-  // such keys.
+  // Prefer the checker's own count of keys with violations, because the checker lists anomalies for only some
+  // of them.
   const explained = new Set(anomalies.flatMap(({ key }) => (key === undefined ? [] : [formatKey(key)])));
   const violated = facts['keys violated'] ?? explained.size;
   const total = facts['keys'];

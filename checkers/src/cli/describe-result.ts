@@ -15,10 +15,7 @@ import type { FileReport, FileResult } from './check-file.ts';
  * are escaped, so they cannot control the terminal or add lines.
  */
 export function describeResult({ report, history, countedIn }: FileResult): string {
-  const firstFew = new Examples(Infinity);
-  const anomalies = report.anomalies
-    .filter(({ kind }) => firstFew.admits(kind, []))
-    .map((each) => withDecisiveAppends(each, history));
+  const anomalies = firstFew(report.anomalies).map((each) => withDecisiveAppends(each, history));
   return [
     describeReport(report),
     ...[...anomalies, ...allowedOf(report)].map(
@@ -52,7 +49,13 @@ export function describeAdditions({ report, history, countedIn }: FileResult, pr
 }
 
 function allowedOf({ allowed = [] }: FileReport): readonly Anomaly[] {
-  return allowed.map((each) => ({ ...each, kind: `${each.kind} (allowed)` }));
+  return firstFew(allowed).map((each) => ({ ...each, kind: `${each.kind} (allowed)` }));
+}
+
+/** Returns the first few anomalies of each kind, which are enough for a terminal. The output of `--json` has more. */
+function firstFew(anomalies: readonly Anomaly[]): readonly Anomaly[] {
+  const examples = new Examples(Infinity);
+  return anomalies.filter(({ kind }) => examples.admits(kind, []));
 }
 
 function describeFacts(facts: readonly (readonly [string, number | string])[]): readonly string[] {

@@ -80,7 +80,7 @@ function check<Ops extends Operations>(
   options: LinearizableOptions,
   context: CheckContext,
 ): Verdict {
-  const { proof = history.length <= PROOF_OPERATIONS_MAX, explained = Infinity, witness } = options;
+  const { proof = history.length <= PROOF_OPERATIONS_MAX, explained, witness } = options;
   const began = context.now();
   // Reserve time to explain a violation that is found just before the deadline.
   const deadline = context.deadline - Math.min(EXPLANATION_MS, (context.deadline - began) / 10);
@@ -100,9 +100,9 @@ function check<Ops extends Operations>(
   };
   // Neither the kind nor the time of a violation is known before it has been explained. Keys are numbered in the order of
   // their first use, so the examples are spread over those numbers.
-  const examples = new Examples(history.keys.length);
+  const examples = new Examples(history.keys.length, explained);
   for (const [i, one] of found.entries()) {
-    if (one.valid !== false || anomalies.length >= explained) continue;
+    if (one.valid !== false || anomalies.length >= (explained ?? Infinity)) continue;
     if (!examples.admits('', [one.key])) continue;
     const anomaly = anomalyOf(history, one.key, one.evidence(), model, effort);
     if (anomaly) anomalies.push(anomaly);

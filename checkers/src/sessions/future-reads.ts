@@ -6,7 +6,7 @@ import { CLOCKS_ADVICE, findFutureReads } from '../transactions/future-reads.ts'
 import { examplesAmong } from '../verdict-from.ts';
 import { phrase, explained } from '../phrase.ts';
 
-/** How many reads were incorrect, with an anomaly for each of the first few as examples. */
+/** How many reads were incorrect, with anomalies for some of them as examples. */
 export interface WrongReads {
   readonly count: number;
   readonly examples: readonly Anomaly[];
