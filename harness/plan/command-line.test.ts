@@ -5,7 +5,8 @@ import { OPTION_NAMES, parseTest, reproduceCommand } from './command-line.ts';
 import { parseOptions, type GivenOptions } from './test-options.ts';
 
 const word = fc.stringMatching(/^[a-z./][a-z0-9 '"$=:,;-]*$/);
-const name = fc.stringMatching(/^[a-z]+$/);
+/** These letters cannot spell a name such as `key`, whose value would be masked as a secret. */
+const name = fc.stringMatching(/^[a-d]+$/);
 const duration = fc.integer({ min: 1, max: 29_999 }).map((ms) => `${ms}ms`);
 const pairs = fc.dictionary(name, word, { minKeys: 1, noNullPrototype: true });
 const numbers = fc.uniqueArray(fc.nat(30)).map((all) => all.toSorted((a, b) => a - b));
