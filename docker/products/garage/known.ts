@@ -1,5 +1,5 @@
 import type { KnownProblem } from 'labrys';
-import { LOST_WRITES, NO_RECOVERY, POWER_FAILURES } from '../../shared/signatures.ts';
+import { LOST_WRITES, NO_RECOVERY, POWER_FAILURES, STAYS_DOWN } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
@@ -30,6 +30,12 @@ export const known: readonly KnownProblem[] = [
     reason: 'A node can close its S3 port and keep running, until it is restarted.',
     issue: 'docker/products/garage/README.md#behavior-to-be-aware-of',
     when: { after: ['out-of-files'], message: ['ECONNREFUSED'], printed: ['API server exited with error'] },
+  },
+  {
+    signature: STAYS_DOWN,
+    reason: 'A node can close its administration port without a message, and go on serving S3 requests.',
+    issue: 'docker/products/garage/README.md#behavior-to-be-aware-of',
+    when: { after: ['out-of-files'], message: [':3903'] },
   },
   {
     signature: '*/crash/SIGSEGV',
