@@ -9,4 +9,15 @@ export const known: readonly KnownProblem[] = [
     issue: 'findings/couchdb-empty-settings.sh',
     when: { message: ['No Admin Account Found'] },
   },
+  {
+    signature: 'set/set-full/lost',
+    reason:
+      'If copying a write to the other nodes fails because of the disk, they can go on lacking it, and most reads then miss it.',
+    issue: 'docker/products/couchdb/README.md#behavior-to-be-aware-of',
+    when: {
+      options: { conflicts: ['merge'] },
+      after: ['disk-full', 'disk-error', 'out-of-files'],
+      printed: ['mem3_sync shards/'],
+    },
+  },
 ];
