@@ -59,6 +59,13 @@ export const known: readonly KnownProblem[] = [
   {
     signature: EXITS,
     reason:
+      'A power failure can undo the renaming of the file with the current epoch, and the server then never starts again.',
+    issue: 'docker/products/zookeeper/README.md#known-problems',
+    when: { after: ['lost-names'], message: ['is older than the last zxid'] },
+  },
+  {
+    signature: EXITS,
+    reason:
       'A server does not sync its snapshots, so it may never start again after a power failure soon after its first start.',
     issue: 'docs/results/bugs-found.md#new',
     when: {
