@@ -123,6 +123,8 @@ test('counters are sequential exactly if the same additions to sets are', async 
       const ofSet = replicated('set', SESSION_GUARANTEES, seed, 12).flatMap((action) =>
         action.type ? [] : { ...action, node: undefined },
       );
+      // Without an addition, a counter cannot be told from a register.
+      fc.pre(ofSet.some(({ f }) => f === 'add'));
       const [expected, found] = [ofSet, asCounter(ofSet)].map(
         (actions) => verdictOf('sequential', historyOf(actions)).valid,
       );

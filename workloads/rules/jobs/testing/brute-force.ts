@@ -17,6 +17,8 @@ interface StoredJob extends RecordedJob {
   readonly holder?: number;
   /** Whether the job was cancelled or replaced while it was held, which makes the current attempt its last. */
   readonly isLast?: boolean;
+  /** Whether the job has been handed out. A newer job with the same key need not replace it then. */
+  readonly hasRun?: boolean;
   /** Whether the job has replaced another job. If so, it must run even if it was never acknowledged. */
   readonly isReplacement?: boolean;
 }
@@ -83,11 +85,18 @@ export function isExplained(history: History, { order, repeats, lease, backoff }
         }));
         const isReplaced = (old: StoredJob): boolean => old.key !== undefined && old.key === added[0]?.key;
         yield after([...jobs, ...added]);
-        if (jobs.some(isReplaced))
-          yield after([
-            ...jobs.map((old) => (isReplaced(old) ? withdraw(old) : old)),
-            ...added.map((job) => ({ ...job, isReplacement: true })),
-          ]);
+        const choices = jobs
+          .filter(isReplaced)
+          .reduce<readonly StoredJob[][]>(
+            (all, old) => [...all.map((some) => [...some, old]), ...(old.hasRun ? all : [])],
+            [[]],
+          );
+        for (const replaced of choices)
+          if (replaced.length > 0)
+            yield after([
+              ...jobs.map((old) => (replaced.includes(old) ? withdraw(old) : old)),
+              ...added.map((job) => ({ ...job, isReplacement: true })),
+            ]);
       } else if (f === 'cancel' && call < next) {
         yield after(jobs.map((job) => (job.id === key && output !== false ? withdraw(job) : job)));
       } else if (f === 'attempt') {
@@ -95,7 +104,14 @@ export function isExplained(history: History, { order, repeats, lease, backoff }
         const first = jobs.find((one) => one.group === job?.group && one.status !== 'gone');
         const mustWait = order !== 'none' && job?.group !== undefined && first !== job;
         if (job?.status === 'waiting' && job.due <= latest && !mustWait)
-          yield after(change(job, { status: 'held', holder: id, due: Math.max(earliest, job.due) + lease }));
+          yield after(
+            change(job, {
+              status: 'held',
+              hasRun: true,
+              holder: id,
+              due: Math.max(earliest, job.due) + lease,
+            }),
+          );
       }
     }
     for (const job of jobs) {
