@@ -367,6 +367,10 @@ const FORMATS: readonly (readonly [RegExp, Read])[] = [
     /"s":"F", .*"msg":"((?:Fatal assertion|Invariant failure)".*)/,
     ([text = '']) => ownAssertion([text.replace(/"(?:.*?"expr":"(.*?)")?.*/, ' $1').trim()]),
   ],
+  [
+    /"c":"WT", .*"msg":"(\w+):\d+:(WiredTiger assertion failed: '.*?')/,
+    ([name = '', message = '']) => ownAssertion([`${name}: ${message}`]),
+  ],
   // MongoDB replaces the message that C++ prints for an uncaught exception.
   [
     /"s":"F", .*"message":"(?:DBException::toString|std::exception::what)\(\): (.+?)(?:\\n|"\})/,

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { rulingOn } from '../../harness/drive/watch/excuses.ts';
 import { causeOf, constantPartOf } from '../../harness/support/crash-cause.ts';
 import { framesOfDebugger, ownFrame, reportsIn } from '../../harness/support/crash-report.ts';
 import { withCrashTable } from './page.ts';
@@ -123,4 +124,21 @@ test.each([
 test('the table of languages is up to date; `npm run docs` writes it', () => {
   const page = readFileSync(new URL('../../docs/results/crash-reports.md', import.meta.url), 'utf8');
   expect(page).toBe(withCrashTable(page));
+});
+
+test('an assertion of WiredTiger is recognized inside a line of MongoDB’s log', () => {
+  const line = `{"s":"E",  "c":"WT",  "msg":"WiredTiger error message","attr":{"message":{"msg":"__wt_x:20:WiredTiger assertion failed: 'a != 0'. Expression returned false"}}}`;
+  expect(reportsIn([line])).toMatchObject([
+    { kind: 'assertion', message: "__wt_x: WiredTiger assertion failed: 'a != 0'" },
+  ]);
+});
+
+test('a stop is attributed to the latest of the faults that excuse it', () => {
+  const excuses = ['out-of-files', 'disk-full'].map((fault) => ({ fault, deniesResource: true }));
+  const exitStatus = { code: 1, signal: undefined };
+  const failure = { ...causeOf({ status: exitStatus }), exitStatus, release: undefined };
+  expect(rulingOn({ ...failure, wasHindered: false, wasChangingMembership: false }, excuses)).toEqual({
+    is: 'stop',
+    why: 'because of disk-full',
+  });
 });

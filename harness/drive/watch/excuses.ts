@@ -32,6 +32,10 @@ export type Ruling =
   | { readonly is: 'crash' | 'refusal' | 'kill' }
   | { readonly is: 'stop'; readonly why: string };
 
+/** Returns the fault that has denied a resource. If there are several, the one that began last is the likeliest cause. */
+export const denialIn = (excuses: readonly Excuse[]): string | undefined =>
+  excuses.findLast(({ deniesResource }) => deniesResource)?.fault;
+
 /** @param failStops see {@link System.failStops} */
 export function rulingOn(
   failure: ProcessFailure,
@@ -39,13 +43,13 @@ export function rulingOn(
   failStops: readonly RegExp[] = [],
 ): Ruling {
   const { kind, message = failure.lastLine ?? '', title, place, exitStatus, isBusError } = failure;
-  const denial = excuses.find(({ deniesResource }) => deniesResource);
+  const denial = denialIn(excuses);
   const isDeclared = failStops.some((pattern) => [message, title].some((text) => text.search(pattern) >= 0));
   const isKilled = kind === 'stop' && exitStatus?.signal === 'SIGKILL';
   if (isKilled && !failure.release && excuses.some(({ deniesResource }) => !deniesResource))
     return { is: 'kill' };
-  if (denial && (kind === 'stop' || (kind === 'assertion' && (isDeclared || isBusError))))
-    return { is: 'stop', why: `because of ${denial.fault}` };
+  if (denial !== undefined && (kind === 'stop' || (kind === 'assertion' && (isDeclared || isBusError))))
+    return { is: 'stop', why: `because of ${denial}` };
   if (kind !== 'stop') return { is: 'crash' };
   if (failure.release) return { is: 'refusal' };
   if (excuses.length > 0 && place === undefined && !exitStatus?.code) return { is: 'kill' };

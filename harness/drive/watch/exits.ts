@@ -9,7 +9,7 @@ import { excerptOf, exitDescription, lastOutputLines, printableLine } from '../.
 import type { System } from '../../system.ts';
 import type { Time } from '../../time.ts';
 import { CrashOutput, type QuotedReport } from './crash-output.ts';
-import { rulingOn, type Excuse, type ProcessFailure } from './excuses.ts';
+import { denialIn, rulingOn, type Excuse, type ProcessFailure } from './excuses.ts';
 import { endingOf } from './node-ending.ts';
 import { extendedWhileBusy, type Readiness } from '../start/ready.ts';
 import { withTimeout } from '../timeout.ts';
@@ -492,9 +492,6 @@ const signaledIn = async (
   isThorough: boolean,
   hasExited = false,
 ): Promise<SignaledProcess[]> => [...((await signaled?.take(isThorough, hasExited).catch(() => [])) ?? [])];
-
-const denialIn = (excuses: readonly Excuse[]): string | undefined =>
-  excuses.find(({ deniesResource }) => deniesResource)?.fault;
 
 /** Returns whether a node has ended in the way that the signal from Labrys explains. */
 function isAsTold({ sent }: Life, status: ExitStatus | undefined): boolean {
