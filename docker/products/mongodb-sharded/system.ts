@@ -1,5 +1,6 @@
 import { defineSystem, type Member, type Node, type SystemContext } from 'labrys';
 import { OF_MONGODB } from '../../shared/fail-stops.ts';
+import { known } from '../mongodb/known.ts';
 import { clients, COLLECTIONS } from '../mongodb/clients.ts';
 import {
   throughRouter,
@@ -55,6 +56,7 @@ const clusters = new WeakMap<
  */
 export default defineSystem({
   name: 'mongodb-sharded',
+  known,
   about: 'a sharded MongoDB cluster: a config server, a router, and shards without replicas',
   size: MIN_NODES,
   // The rate is low because every statement passes through the router, and an overloaded cluster wastes its time on

@@ -1,6 +1,7 @@
 import { defineSystem, type Leader, type Node, type SystemContext, UsageError } from 'labrys';
 import { OF_MONGODB } from '../../shared/fail-stops.ts';
 import { tokensOption } from '../../shared/clients/session-tokens.ts';
+import { known } from './known.ts';
 import { clients } from './clients.ts';
 import { SET } from './config.ts';
 import { commandOnce, type Hello, helloOf, expectedErrors } from './connection.ts';
@@ -32,6 +33,7 @@ const STEP_DOWN_TIMEOUT_MS = 4_000;
 
 export default defineSystem({
   name: 'mongodb',
+  known,
   about: 'a MongoDB replica set: a primary and secondaries, with automatic failover',
   readySeconds: 60,
   failStops: OF_MONGODB,
