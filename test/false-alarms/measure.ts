@@ -27,10 +27,13 @@ const swarms = Array.from({ length: count }, (_, i): Test => ({
   options: { runtime: 'sim', nemesis: 'swarm', seed: randomInt(1, 10_000_000) },
 }));
 
-let [ended, alarms] = [0, 0];
+let ended = 0;
+const alarms: string[] = [];
 await runSwarms(swarms, ({ system, options }, alarm) => {
-  if (alarm !== undefined) alarms++;
+  if (alarm !== undefined) alarms.push(`${system}, seed ${options.seed}: ${alarm}`);
   console.log(`${++ended} of ${count}: ${system}, seed ${options.seed}: ${alarm ?? 'pass'}`);
 });
-console.log(`${alarms} of ${count} swarms did not pass. The limit is 1 in ${SWARMS_PER_ALARM}.`);
-process.exitCode = isTooMany(alarms, count) ? 1 : 0;
+// Repeat the alarms, because they are easy to miss among the passes.
+for (const alarm of alarms) console.log(`\n✗ ${alarm}`);
+console.log(`${alarms.length} of ${count} swarms did not pass. The limit is 1 in ${SWARMS_PER_ALARM}.`);
+process.exitCode = isTooMany(alarms.length, count) ? 1 : 0;
