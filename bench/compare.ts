@@ -48,6 +48,9 @@ const { values, positionals } = parseArgs({
   },
 });
 
+// Labrys must start as it does for a user, without the export condition that selects its sources.
+delete process.env['NODE_OPTIONS'];
+
 type Tool = 'fptlin' | 'polylin' | 'porcupine' | 'awdit' | 'elle';
 
 interface Row {
@@ -430,6 +433,8 @@ function describe({ name, valid, isLabrys }: Program, used: readonly Usage[], is
   const undecided = used.find(({ isUndecided }) => isUndecided);
   if (undecided) return `${name}: no verdict: ${undecided.output.trim().slice(0, 200)}`;
   for (const { output } of used) assert.equal(valid.test(output), !isViolation, `${name}: ${output}`);
+  // Node also exits with 1 if a program fails to load.
+  if (isLabrys && isViolation) for (const { output } of used) assert.match(output, /: violation$/m);
   const median = (of: (one: Usage) => number): number =>
     used.map(of).toSorted((a, b) => a - b)[used.length >> 1] as number;
   const figures = [
