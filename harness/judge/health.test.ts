@@ -155,6 +155,23 @@ test('silence is the time without an acknowledged write in which a majority was 
   expect(health([...around, ...refusals(8, 20, ['n1']), ...oneIsDown]).silence).toBeUndefined();
 });
 
+test('each further fault that hits a leader during a silence excuses one more election, and no more', () => {
+  const leads = (node: string, time: number): Event => ({
+    type: 'mark',
+    name: 'role',
+    what: `${node} is the leader`,
+    time: time * 1e9,
+    nodes: [node],
+    details: { role: 'leader' },
+  });
+  const silent = [...operation('n2', 4, 5), ...operation('n2', 25, 26), ...refusals(5, 25)];
+  const kills = [...fault('kill', ['n1'], 6, 8), ...fault('kill', ['n2'], 15, 17)];
+  const healthyWith = (...roles: Event[]) => health([...silent, ...kills, ...roles]).silence?.healthy;
+  expect(healthyWith(leads('n1', 1), leads('n2', 14))).toBe(20);
+  expect(healthyWith(leads('n1', 1), leads('n3', 14))).toBe(21);
+  expect(healthyWith(leads('n3', 1))).toBe(21);
+});
+
 test('a cluster that never acknowledges a write is silent from the first try to the last', () => {
   expect(health(refusals(1, 28)).silence).toEqual({ from: 1, to: 28, healthy: 27 });
 });

@@ -20,8 +20,8 @@ export interface Health {
   readonly isolated?: { readonly node: string; readonly writes: number };
   /**
    * The worst write outage, that is, a period in which clients tried to write but no write was acknowledged. `healthy`
-   * is the number of seconds within that period during which a majority of the nodes was free of faults. The field is
-   * absent unless `healthy` exceeds one second.
+   * is the number of seconds within that period during which a majority of the nodes was free of faults, without the
+   * elections that a later fault made useless. The field is absent unless `healthy` exceeds one second.
    */
   readonly silence?: { readonly from: number; readonly to: number; readonly healthy: number };
   /** The longest write outage, whatever the faults were. */
@@ -72,13 +72,13 @@ export function healthOf(
   const isWrite = (id: number): boolean => !isRead[history.f[id] as number];
   const losses = lossesOf(annotations, faults, nodes);
   const isolated = needsMajority ? isolatedWrites(history, annotations, faults, nodes, reads) : undefined;
-  const silence = silenceOf(history, annotations, losses, nodes, isWrite);
+  const silence = silenceOf(history, annotations, losses, options, isWrite);
   const throughput = throughputOf(history, annotations, losses, options);
   const growth = growthOf(history, annotations, nodes);
   return {
     isolated,
     silence,
-    longestSilence: losses.length === 0 ? silence : silenceOf(history, annotations, [], nodes, isWrite),
+    longestSilence: losses.length === 0 ? silence : silenceOf(history, annotations, [], options, isWrite),
     throughput,
     growth,
   };
@@ -186,7 +186,7 @@ function silenceOf(
   history: History,
   annotations: readonly Annotation[],
   losses: readonly Loss[],
-  nodes: readonly string[],
+  { nodes, electionSeconds }: HealthOptions,
   isWrite: (id: number) => boolean,
 ): Health['silence'] {
   const main = mainPhase(annotations);
@@ -219,6 +219,12 @@ function silenceOf(
       return sum + (healthy.length >= majorityOf(nodes.length) ? until - since : 0);
     }, 0);
   };
+  const roles = annotationsNamed(annotations, 'role');
+  const hitsLeader = (loss: Loss): boolean =>
+    loss.nodes.some(
+      (node) =>
+        roles.findLast((one) => one.time < loss.from && one.nodes?.[0] === node)?.details.role === 'leader',
+    );
   let longest = { from: 0, to: 0, healthy: MIN_SILENCE_NS };
   for (let i = 0; i <= answers.length; i++) {
     const [from, to] = [answers[i - 1] ?? main.from, answers[i] ?? end];
@@ -231,11 +237,27 @@ function silenceOf(
       first = Math.min(first, called);
       last = Math.max(last, Math.min(to, returnTime[id] as number));
     }
+    const hits = current.filter((loss) => from <= loss.from && hitsLeader(loss)).map((loss) => loss.from);
+    current = [...current, ...interruptedElections(hits, nodes, electionSeconds)];
     const healthy = first < last ? healthyBetween(first, last) : 0;
     if (healthy > longest.healthy) longest = { from: first, to: last, healthy };
   }
   if (longest.to === 0) return undefined;
   return { from: longest.from / 1e9, to: longest.to / 1e9, healthy: longest.healthy / 1e9 };
+}
+
+/**
+ * Returns the periods that a cluster spent on elections in vain, because a further fault hit its leader before any write
+ * had succeeded. The limit on a write outage allows for only one election.
+ *
+ * @param hits the times at which faults hit a leader during one outage, in nanoseconds
+ */
+function interruptedElections(hits: readonly number[], nodes: readonly string[], seconds: number): Loss[] {
+  const times = hits.toSorted((a, b) => a - b);
+  return times.slice(1).map((next, i) => {
+    const from = times[i] as number;
+    return { nodes, from, to: Math.min(next, from + seconds * 1e9) };
+  });
 }
 
 /** The minimum number of operations for comparing throughput. With fewer, the result would be dominated by chance. */
