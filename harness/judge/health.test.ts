@@ -155,7 +155,7 @@ test('silence is the time without an acknowledged write in which a majority was 
   expect(health([...around, ...refusals(8, 20, ['n1']), ...oneIsDown]).silence).toBeUndefined();
 });
 
-test('each further fault that hits a leader during a silence excuses one more election, and no more', () => {
+test('each further leader that a fault deposes during a silence excuses one more election', () => {
   const leads = (node: string, time: number): Event => ({
     type: 'mark',
     name: 'role',
@@ -167,9 +167,13 @@ test('each further fault that hits a leader during a silence excuses one more el
   const silent = [...operation('n2', 4, 5), ...operation('n2', 25, 26), ...refusals(5, 25)];
   const kills = [...fault('kill', ['n1'], 6, 8), ...fault('kill', ['n2'], 15, 17)];
   const healthyWith = (...roles: Event[]) => health([...silent, ...kills, ...roles]).silence?.healthy;
-  expect(healthyWith(leads('n1', 1), leads('n2', 14))).toBe(20);
+  expect(healthyWith(leads('n1', 1), leads('n2', 14), leads('n3', 24))).toBe(20);
   expect(healthyWith(leads('n1', 1), leads('n3', 14))).toBe(21);
   expect(healthyWith(leads('n3', 1))).toBe(21);
+  // A leader that is stuck gets no more time for being hit again and again.
+  const pauses = [6, 9, 12].flatMap((from) => fault('pause', ['n1'], from, from + 1));
+  expect(health([...silent, ...pauses, leads('n1', 1)]).silence?.healthy).toBe(21);
+  expect(health([...silent, ...pauses, leads('n1', 1), leads('n2', 24)]).silence?.healthy).toBe(21);
 });
 
 test('a cluster that never acknowledges a write is silent from the first try to the last', () => {

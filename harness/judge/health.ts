@@ -220,11 +220,6 @@ function silenceOf(
     }, 0);
   };
   const roles = annotationsNamed(annotations, 'role');
-  const hitsLeader = (loss: Loss): boolean =>
-    loss.nodes.some(
-      (node) =>
-        roles.findLast((one) => one.time < loss.from && one.nodes?.[0] === node)?.details.role === 'leader',
-    );
   let longest = { from: 0, to: 0, healthy: MIN_SILENCE_NS };
   for (let i = 0; i <= answers.length; i++) {
     const [from, to] = [answers[i - 1] ?? main.from, answers[i] ?? end];
@@ -237,7 +232,11 @@ function silenceOf(
       first = Math.min(first, called);
       last = Math.max(last, Math.min(to, returnTime[id] as number));
     }
-    const hits = current.filter((loss) => from <= loss.from && hitsLeader(loss)).map((loss) => loss.from);
+    const hits = depositions(
+      roles,
+      current.filter((loss) => from <= loss.from),
+      to,
+    );
     current = [...current, ...interruptedElections(hits, nodes, electionSeconds)];
     const healthy = first < last ? healthyBetween(first, last) : 0;
     if (healthy > longest.healthy) longest = { from: first, to: last, healthy };
@@ -247,10 +246,34 @@ function silenceOf(
 }
 
 /**
- * Returns the periods that a cluster spent on elections in vain, because a further fault hit its leader before any write
+ * Returns, for each leader that a fault hit and that then lost its role before `to`, the time of the first such fault. A
+ * leader that keeps its role needs no election, however often it is hit.
+ */
+function depositions(
+  roles: readonly AnnotationNamed<'role'>[],
+  losses: readonly Loss[],
+  to: number,
+): number[] {
+  const hits = new Map<AnnotationNamed<'role'>, number>();
+  for (const { nodes, from } of losses)
+    for (const node of nodes) {
+      const isOwn = (one: AnnotationNamed<'role'>): boolean => one.nodes?.[0] === node;
+      const isLeader = (one: AnnotationNamed<'role'>): boolean => one.details.role === 'leader';
+      const role = roles.findLast((one) => one.time < from && isOwn(one));
+      // Either the node says that it no longer leads, or another says that it does.
+      const hasEnded = roles.some(
+        (one) => from <= one.time && one.time <= to && isOwn(one) !== isLeader(one),
+      );
+      if (role && isLeader(role) && hasEnded) hits.set(role, Math.min(from, hits.get(role) ?? Infinity));
+    }
+  return [...hits.values()];
+}
+
+/**
+ * Returns the periods that a cluster spent on elections in vain, because a fault deposed the new leader too before any write
  * had succeeded. The limit on a write outage allows for only one election.
  *
- * @param hits the times at which faults hit a leader during one outage, in nanoseconds
+ * @param hits the result of {@link depositions} for one outage
  */
 function interruptedElections(hits: readonly number[], nodes: readonly string[], seconds: number): Loss[] {
   const times = hits.toSorted((a, b) => a - b);
