@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { UsageError } from '../errors.ts';
 import type { Fault } from '../fault.ts';
 import { keepsMajority } from '../record/plan.ts';
+import { commandPath } from '../support/command-path.ts';
 import { argumentsOf } from '../support/shell-words.ts';
 import { traitsOf } from '../traits.ts';
 import { parseTest } from './command-line.ts';
@@ -10,6 +11,10 @@ import { prepare } from './prepare.ts';
 import { resolveTest } from './resolve-test.ts';
 import { selectFaults } from './select-faults.ts';
 import { whySkipped } from './skipped-faults.ts';
+
+/** Planning a test of a product looks for its programs. */
+const missing = ['etcd', 'redis-server'].find((program) => commandPath(program) === undefined);
+const unlessMissing = missing === undefined ? '' : ` (skipped: ${missing} is not on the PATH)`;
 
 test.each([
   ['raft', 'register'],
@@ -145,36 +150,42 @@ test('the swarm of an application has faults on one service or link at a time, a
   }
 });
 
-test('the swarm of a single server has one fault at a time, aims faults of links at its clients, and skips none', async () => {
-  for (let seed = 1; seed <= 3; seed++) {
-    const options = { runtime: 'local', nemesis: 'swarm', nodes: 1, time: 300_000, seed } as const;
-    const { plan, faults } = await prepare('etcd', options, { checkMachine: false });
-    expect(plan.faults.map(({ fault, variant }) => `${fault}:${variant}`)).toEqual(
-      expect.arrayContaining(['partition:clients', 'reset:clients', 'lost-reply:clients']),
-    );
-    for (const scheduled of plan.faults) {
-      const cluster = { nodes: 1, keepsMajority: keepsMajority(plan, scheduled) };
-      expect(whySkipped(faults.get(scheduled.fault) as Fault, scheduled.variant, cluster)).toBeUndefined();
-      expect(scheduled.exclusive).toBe(true);
+test.skipIf(missing)(
+  `the swarm of a single server has one fault at a time, aims faults of links at its clients, and skips none${unlessMissing}`,
+  async () => {
+    for (let seed = 1; seed <= 3; seed++) {
+      const options = { runtime: 'local', nemesis: 'swarm', nodes: 1, time: 300_000, seed } as const;
+      const { plan, faults } = await prepare('etcd', options, { checkMachine: false });
+      expect(plan.faults.map(({ fault, variant }) => `${fault}:${variant}`)).toEqual(
+        expect.arrayContaining(['partition:clients', 'reset:clients', 'lost-reply:clients']),
+      );
+      for (const scheduled of plan.faults) {
+        const cluster = { nodes: 1, keepsMajority: keepsMajority(plan, scheduled) };
+        expect(whySkipped(faults.get(scheduled.fault) as Fault, scheduled.variant, cluster)).toBeUndefined();
+        expect(scheduled.exclusive).toBe(true);
+      }
+      const again = parseTest(argumentsOf(plan.reproduce).slice(3)).options;
+      expect((await prepare('etcd', again, { checkMachine: false })).plan.faults).toEqual(plan.faults);
     }
-    const again = parseTest(argumentsOf(plan.reproduce).slice(3)).options;
-    expect((await prepare('etcd', again, { checkMachine: false })).plan.faults).toEqual(plan.faults);
-  }
-});
+  },
+);
 
-test('some tests of a single server with transactions run only maintenance commands', async () => {
-  const faultsOf = (workload: string) =>
-    Promise.all(
-      [1, 2, 3, 4, 5, 6].map(async (seed) => {
-        const options = { runtime: 'local', nemesis: 'swarm', nodes: 1, workload, seed } as const;
-        return [...(await prepare('etcd', options, { checkMachine: false })).faults.keys()];
-      }),
-    );
-  const withTransactions = await faultsOf('list-append');
-  expect(withTransactions).toContainEqual(['admin']);
-  expect(withTransactions).toContainEqual(expect.arrayContaining(['admin', 'kill']));
-  expect(await faultsOf('set')).not.toContainEqual(['admin']);
-});
+test.skipIf(missing)(
+  `some tests of a single server with transactions run only maintenance commands${unlessMissing}`,
+  async () => {
+    const faultsOf = (workload: string) =>
+      Promise.all(
+        [1, 2, 3, 4, 5, 6].map(async (seed) => {
+          const options = { runtime: 'local', nemesis: 'swarm', nodes: 1, workload, seed } as const;
+          return [...(await prepare('etcd', options, { checkMachine: false })).faults.keys()];
+        }),
+      );
+    const withTransactions = await faultsOf('list-append');
+    expect(withTransactions).toContainEqual(['admin']);
+    expect(withTransactions).toContainEqual(expect.arrayContaining(['admin', 'kill']));
+    expect(await faultsOf('set')).not.toContainEqual(['admin']);
+  },
+);
 
 test('a version that the runtime would not start is refused', async () => {
   const options = { version: '1.6.18' };
@@ -232,17 +243,20 @@ test('a system may need every node', async () => {
   }
 });
 
-test('no fault aims at a leader that the system does not have with these options', async () => {
-  const planOf = async (service: string, nemesis: string) =>
-    (
-      await prepare(
-        'locks',
-        { nemesis, time: 200_000, seed: 1, options: { service } },
-        { checkMachine: false },
-      )
-    ).plan;
-  const aimsAtLeader = async (service: string): Promise<boolean> =>
-    (await planOf(service, 'kill')).faults.some(({ variant }) => variant === 'leader');
-  expect([await aimsAtLeader('etcd'), await aimsAtLeader('redlock')]).toEqual([true, false]);
-  await expect(planOf('redlock', 'kill:leader')).rejects.toThrow(UsageError);
-});
+test.skipIf(missing)(
+  `no fault aims at a leader that the system does not have with these options${unlessMissing}`,
+  async () => {
+    const planOf = async (service: string, nemesis: string) =>
+      (
+        await prepare(
+          'locks',
+          { nemesis, time: 200_000, seed: 1, options: { service } },
+          { checkMachine: false },
+        )
+      ).plan;
+    const aimsAtLeader = async (service: string): Promise<boolean> =>
+      (await planOf(service, 'kill')).faults.some(({ variant }) => variant === 'leader');
+    expect([await aimsAtLeader('etcd'), await aimsAtLeader('redlock')]).toEqual([true, false]);
+    await expect(planOf('redlock', 'kill:leader')).rejects.toThrow(UsageError);
+  },
+);
