@@ -156,18 +156,21 @@ test('silence is the time without an acknowledged write in which a majority was 
 });
 
 test('each further leader that a fault deposes during a silence excuses one more election', () => {
-  const leads = (node: string, time: number): Event => ({
+  const reports = (role: string, node: string, time: number): Event => ({
     type: 'mark',
     name: 'role',
-    what: `${node} is the leader`,
+    what: `${node} has the role ${role}`,
     time: time * 1e9,
     nodes: [node],
-    details: { role: 'leader' },
+    details: { role },
   });
+  const leads = (node: string, time: number): Event => reports('leader', node, time);
   const silent = [...operation('n2', 4, 5), ...operation('n2', 25, 26), ...refusals(5, 25)];
   const kills = [...fault('kill', ['n1'], 6, 8), ...fault('kill', ['n2'], 15, 17)];
   const healthyWith = (...roles: Event[]) => health([...silent, ...kills, ...roles]).silence?.healthy;
   expect(healthyWith(leads('n1', 1), leads('n2', 14), leads('n3', 24))).toBe(20);
+  expect(healthyWith(leads('n1', 1), leads('n2', 14), reports('other', 'n2', 16))).toBe(20);
+  expect(healthyWith(leads('n1', 1), leads('n2', 14))).toBe(21);
   expect(healthyWith(leads('n1', 1), leads('n3', 14))).toBe(21);
   expect(healthyWith(leads('n3', 1))).toBe(21);
   // A leader that is stuck gets no more time for being hit again and again.

@@ -20,8 +20,8 @@ export interface Health {
   readonly isolated?: { readonly node: string; readonly writes: number };
   /**
    * The worst write outage, that is, a period in which clients tried to write but no write was acknowledged. `healthy`
-   * is the number of seconds within that period during which a majority of the nodes was free of faults, without the
-   * elections that a later fault made useless. The field is absent unless `healthy` exceeds one second.
+   * is the number of seconds within that period during which a majority of the nodes was free of faults. It excludes the
+   * time for electing a leader that another fault then deposed. The field is absent unless `healthy` exceeds one second.
    */
   readonly silence?: { readonly from: number; readonly to: number; readonly healthy: number };
   /** The longest write outage, whatever the faults were. */
@@ -246,8 +246,8 @@ function silenceOf(
 }
 
 /**
- * Returns, for each leader that a fault hit and that then lost its role before `to`, the time of the first such fault. A
- * leader that keeps its role needs no election, however often it is hit.
+ * Returns the times at which faults deposed a leader, in nanoseconds. A leader counts as deposed if it reported another
+ * role after the fault and before `to`, or if another node became the leader. Only the first fault on each leader counts.
  */
 function depositions(
   roles: readonly AnnotationNamed<'role'>[],
@@ -260,18 +260,17 @@ function depositions(
       const isOwn = (one: AnnotationNamed<'role'>): boolean => one.nodes?.[0] === node;
       const isLeader = (one: AnnotationNamed<'role'>): boolean => one.details.role === 'leader';
       const role = roles.findLast((one) => one.time < from && isOwn(one));
-      // Either the node says that it no longer leads, or another says that it does.
-      const hasEnded = roles.some(
-        (one) => from <= one.time && one.time <= to && isOwn(one) !== isLeader(one),
-      );
+      const endsRole = (one: AnnotationNamed<'role'>): boolean =>
+        isOwn(one) ? !isLeader(one) : isLeader(one);
+      const hasEnded = roles.some((one) => from <= one.time && one.time <= to && endsRole(one));
       if (role && isLeader(role) && hasEnded) hits.set(role, Math.min(from, hits.get(role) ?? Infinity));
     }
   return [...hits.values()];
 }
 
 /**
- * Returns the periods that a cluster spent on elections in vain, because a fault deposed the new leader too before any write
- * had succeeded. The limit on a write outage allows for only one election.
+ * Returns the periods in which a cluster elected a leader that another fault then deposed, before any write had succeeded.
+ * They do not count toward a write outage, because its limit allows for only one election.
  *
  * @param hits the result of {@link depositions} for one outage
  */
