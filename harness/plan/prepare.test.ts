@@ -1,5 +1,6 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { unless } from '../../test/integration/labrys.ts';
 import { UsageError } from '../errors.ts';
 import type { Fault } from '../fault.ts';
 import { keepsMajority } from '../record/plan.ts';
@@ -12,9 +13,11 @@ import { resolveTest } from './resolve-test.ts';
 import { selectFaults } from './select-faults.ts';
 import { whySkipped } from './skipped-faults.ts';
 
-/** Planning a test of a product looks for its programs. */
-const missing = ['etcd', 'redis-server'].find((program) => commandPath(program) === undefined);
-const unlessMissing = missing === undefined ? '' : ` (skipped: ${missing} is not on the PATH)`;
+/** Returns the reason to skip a test if a program is missing, because `prepare` requires the programs of a product. */
+const lacks = (program: string): string | undefined =>
+  commandPath(program) === undefined ? `${program} is not on the PATH` : undefined;
+const noEtcd = lacks('etcd');
+const noLockServices = noEtcd ?? lacks('redis-server');
 
 test.each([
   ['raft', 'register'],
@@ -150,8 +153,11 @@ test('the swarm of an application has faults on one service or link at a time, a
   }
 });
 
-test.skipIf(missing)(
-  `the swarm of a single server has one fault at a time, aims faults of links at its clients, and skips none${unlessMissing}`,
+test.skipIf(noEtcd)(
+  unless(
+    noEtcd,
+    'the swarm of a single server has one fault at a time, aims faults of links at its clients, and skips none',
+  ),
   async () => {
     for (let seed = 1; seed <= 3; seed++) {
       const options = { runtime: 'local', nemesis: 'swarm', nodes: 1, time: 300_000, seed } as const;
@@ -170,8 +176,8 @@ test.skipIf(missing)(
   },
 );
 
-test.skipIf(missing)(
-  `some tests of a single server with transactions run only maintenance commands${unlessMissing}`,
+test.skipIf(noEtcd)(
+  unless(noEtcd, 'some tests of a single server with transactions run only maintenance commands'),
   async () => {
     const faultsOf = (workload: string) =>
       Promise.all(
@@ -243,8 +249,8 @@ test('a system may need every node', async () => {
   }
 });
 
-test.skipIf(missing)(
-  `no fault aims at a leader that the system does not have with these options${unlessMissing}`,
+test.skipIf(noLockServices)(
+  unless(noLockServices, 'no fault aims at a leader that the system does not have with these options'),
   async () => {
     const planOf = async (service: string, nemesis: string) =>
       (
