@@ -12,6 +12,7 @@
 import { declarationOf, isNoAnswer, kindOfError } from '../support/error-kinds.ts';
 import { punctuateForeign } from '../support/foreign-sentence.ts';
 import type { Anomaly, History, Key, Operation, Verdict } from 'knossos-js';
+import { examplesOf } from 'knossos-js/authoring';
 import {
   annotationsNamed,
   phaseAnnotation,
@@ -46,8 +47,6 @@ export interface JudgedProperties {
  * whole test suite.
  */
 const LEAST_ACTIONS = 10;
-/** The maximum number of anomalies per property in the result. */
-const MAX_ANOMALIES = 20;
 /** The maximum number of kinds of failure per property in the result. */
 const MAX_KINDS = 5;
 const ACCEPT = ' If the function should get such a response, list its status in the request’s `accept`.';
@@ -283,7 +282,8 @@ function anomaliesOf(tally: Tally, run: Evaluations): readonly Anomaly[] {
   const firsts = [...Map.groupBy(failuresByKind(tally).flat(), ({ key }) => key).values()]
     .flatMap((all) => all.slice(0, 1))
     .toSorted((a, b) => Number(isUnacknowledged(a)) - Number(isUnacknowledged(b)));
-  return firsts.slice(0, MAX_ANOMALIES).map((failure): Anomaly => {
+  const isAllUnacknowledged = firsts.every(isUnacknowledged);
+  const all = firsts.map((failure): Anomaly => {
     const { key, operation } = failure;
     const actions = key === undefined ? [] : (run.actionsByKey.get(key) ?? []);
     const isBeforeFaults = run.hadFaults && failure.time < run.firstFault;
@@ -293,7 +293,7 @@ function anomaliesOf(tally: Tally, run: Evaluations): readonly Anomaly[] {
       stating(failure.seen),
       firsts.length > 1 &&
         `It is violated for ${count(firsts.length)} of ${plural(run.actionsByKey.size, 'key')}.`,
-      firsts.every(isUnacknowledged) &&
+      isAllUnacknowledged &&
         'No action on an affected key was acknowledged, so it is unknown whether the system performed any.',
       tally.source === 'assertion' &&
         'This assertion comes from the program under test, so Labrys cannot verify it.',
@@ -307,6 +307,7 @@ function anomaliesOf(tally: Tally, run: Evaluations): readonly Anomaly[] {
       summary: stating(tally.source === 'command' ? failure.seen : headlineOf(failure.seen)),
     };
   });
+  return examplesOf(all);
 }
 
 function circumstances(tally: Tally, { key, node, time }: Failure, run: Evaluations): string {

@@ -41,6 +41,14 @@ test('times order the events of different nodes only as far as the clocks can be
   expect(anomaly.explanation).toContain('in which Acquire violates the invariant Exclusive');
 });
 
+test('a key in the middle of a trace is listed, although many before and after it are wrong too', () => {
+  const events = Array.from({ length: 300 }, (_, key) => {
+    const action = key < 50 || key === 150 || key >= 250 ? 'Release' : 'Acquire';
+    return { node: 'n1', action, key, time: key };
+  });
+  expect(checkTrace(lock, events).anomalies.map(({ key }) => key)).toContain(150);
+});
+
 test('each key has its own state', () => {
   const [acquire, release] = traceOf('n1 Acquire, n1 Release');
   const events = [

@@ -3,7 +3,7 @@ import type { Anomaly, Verdict } from '../checker.ts';
 import { extent } from '../extent.ts';
 import { count, joinNames } from '../phrases.ts';
 import { Budget, whyUnknown } from '../tools/budget.ts';
-import { EXPLAINED_PER_KIND, verdictFrom } from '../verdict-from.ts';
+import { examplesAmong, verdictFrom } from '../verdict-from.ts';
 import { stateText, type Specification, type TraceEvent } from './specification.ts';
 
 /**
@@ -54,10 +54,10 @@ export function checkTrace<State>(
     break;
   }
   return verdictFrom(checker, {
-    anomalies: stuck
-      .toSorted((a, b) => a.step.rank - b.step.rank)
-      .slice(0, EXPLAINED_PER_KIND)
-      .map((each) => explain(specification, each)),
+    anomalies: examplesAmong(
+      stuck.toSorted((a, b) => a.step.rank - b.step.rank),
+      ({ step }) => [step.rank],
+    ).map((each) => explain(specification, each)),
     reason,
     extents: extent(stuck.length, byKey.size, 'keys', 'violated the specification'),
     facts: { events: events.length, keys: byKey.size },

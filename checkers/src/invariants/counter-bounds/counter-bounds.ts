@@ -9,7 +9,7 @@ import { withPossibleStates } from '../../linearizable/possible-states.ts';
 import { ILLEGAL, type Model } from '../../model.ts';
 import { decode } from '../../history/values.ts';
 import { atTime, keyPhrase, subject } from '../../phrases.ts';
-import { anomaly, EXPLAINED_PER_KIND, verdictFrom } from '../../verdict-from.ts';
+import { anomaly, Examples, verdictFrom } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { UPDATE, orNone } from '../../forms.ts';
 import { FAIL, OK } from '../../history/outcome-codes.ts';
@@ -61,20 +61,22 @@ function check(history: History): Verdict {
   const counts = { adds: 0, reads: 0, 'reads that could only be one value': 0, 'too low': 0, 'too high': 0 };
   const amounts = amountsOf(history);
   counts.adds = amounts.adds;
-  const low: BoundedRead[] = [];
-  const high: BoundedRead[] = [];
+  const examples = new Examples(history.length);
+  const wrong = { 'too low': [] as BoundedRead[], 'too high': [] as BoundedRead[] };
   /** For each counter, how far its latest read is from its lower and upper bounds. */
   const margins = new Map<number, readonly [below: number, above: number]>();
   boundReads(history, amounts.of, (read, value) => {
     counts.reads++;
     margins.set(history.key[read.row], [value - read.low, read.high - value]);
     if (read.low === read.high) counts['reads that could only be one value']++;
-    if (value < read.low && ++counts['too low'] <= EXPLAINED_PER_KIND) low.push(read);
-    if (value > read.high && ++counts['too high'] <= EXPLAINED_PER_KIND) high.push(read);
+    const kind = value < read.low ? 'too low' : value > read.high ? 'too high' : undefined;
+    if (kind === undefined) return;
+    counts[kind]++;
+    if (examples.admits(kind, [read.row])) wrong[kind].push(read);
   });
   const anomalies = [
-    ...low.map((read) => tooLow(history, amounts.of, read)),
-    ...high.map((read) => tooHigh(history, amounts.of, read)),
+    ...wrong['too low'].map((read) => tooLow(history, amounts.of, read)),
+    ...wrong['too high'].map((read) => tooHigh(history, amounts.of, read)),
   ].map((found) => withPossibleStates(found, history, plainCounter));
   return verdictFrom('counter bounds', {
     anomalies,

@@ -3,7 +3,7 @@ import { extent, passive } from '../../extent.ts';
 import type { History } from '../../history.ts';
 import { REGISTER_ACTIONS } from '../../linearizable/models/register.ts';
 import { registerSteps } from '../../linearizable/register/steps.ts';
-import { examplesAmong, EXPLAINED_PER_KIND, verdictFrom } from '../../verdict-from.ts';
+import { examplesAmong, verdictFrom } from '../../verdict-from.ts';
 import { explainConflict, explainRead } from './explain.ts';
 import { judgeReads, type JudgedReads } from './judge-reads.ts';
 import { writeOrderConflicts } from './write-order.ts';
@@ -30,7 +30,7 @@ export function checkReads(
   return verdictFrom(name, {
     anomalies: [
       ...examplesAmong(checked.wrong, (row) => [row]).map((row) => explainRead(checked, row)),
-      ...conflicts.slice(0, EXPLAINED_PER_KIND).map((conflict) => explainConflict(checked, conflict)),
+      ...examplesAmong(conflicts, ({ rows }) => rows).map((conflict) => explainConflict(checked, conflict)),
     ],
     reason: missingEvidence(name, checked, hasComparisons),
     disproves: [

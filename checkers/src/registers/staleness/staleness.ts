@@ -13,7 +13,7 @@ import { select } from '../../history/table.ts';
 import { Evidence } from './evidence.ts';
 import { figures } from './figures.ts';
 import { isViolated, measure, type Measurements, type StalenessLimits } from './measure.ts';
-import { EXPLAINED_PER_KIND, verdictFrom } from '../../verdict-from.ts';
+import { examplesAmong, verdictFrom } from '../../verdict-from.ts';
 import { defineChecker } from '../../define-checker.ts';
 import { CAS_REGISTER } from '../../linearizable/models/register.ts';
 
@@ -166,7 +166,7 @@ function anomalies(
   limits: StalenessLimits,
   context: CheckContext,
 ): Anomaly[] {
-  const { versions, tooManyVersions, tooLong } = measurements;
+  const { versions, bounds, tooManyVersions, tooLong } = measurements;
   const evidence = new Evidence(measurements, {
     isBroken: (rows, behind) => {
       const part = measure(select(history, rows), limits, new Budget(context));
@@ -175,12 +175,16 @@ function anomalies(
     },
     outOfTime: () => context.now() > context.deadline,
   });
+  // Keys are numbered from 1 here. A key without a stale read is placed at its last operation.
+  const lastRows = new Int32Array(bounds.stalest.length);
+  for (const [row, key] of versions.steps.history.key.entries()) lastRows[key + 1] = row;
+  const rowsOf = (key: number): number[] => [bounds.stalest[key] >= 0 ? bounds.stalest[key] : lastRows[key]];
   return [
-    ...versions.unexplained
-      .slice(0, EXPLAINED_PER_KIND)
-      .flatMap((row) => unexplainedRead(versions.steps, versions.positions, row) ?? []),
-    ...tooManyVersions.slice(0, EXPLAINED_PER_KIND).map((key) => evidence.ofVersions(key, limits.k)),
-    ...tooLong.slice(0, EXPLAINED_PER_KIND).map((key) => evidence.ofTime(key, limits.deltaMs)),
+    ...examplesAmong(versions.unexplained, (row) => [row]).flatMap(
+      (row) => unexplainedRead(versions.steps, versions.positions, row) ?? [],
+    ),
+    ...examplesAmong(tooManyVersions, rowsOf).map((key) => evidence.ofVersions(key, limits.k)),
+    ...examplesAmong(tooLong, rowsOf).map((key) => evidence.ofTime(key, limits.deltaMs)),
   ];
 }
 
