@@ -80,7 +80,7 @@ function measure(
       what: 'longest time without an acknowledged write',
       value: healthy,
       unit: ' s',
-      sentence: `no write was acknowledged from ${moment(from)} to ${moment(to)}, although a majority of the nodes was healthy for ${healthy.toFixed(1)} s of that time`,
+      sentence: `no write was acknowledged from ${moment(from)} to ${moment(to)}, although a majority of the nodes was healthy for at least ${healthy.toFixed(1)} s of that time`,
       advice: commonest,
     });
   }
