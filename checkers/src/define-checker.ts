@@ -69,7 +69,7 @@ export function defineChecker(definition: CheckerDefinition): Checker {
     const verdict = part.length > 0 ? check(part, context) : undefined;
     return verdict?.valid === false
       ? withOriginalIds(verdict, rows)
-      : { ...unknown(problem.reason), reasonKind: problem.reasonKind };
+      : { ...unknown(problem.reason), reasonKind: problem.reasonKind, isSuspicious: true };
   };
   const couldRefute = (history: History): boolean =>
     history.outcome.some((outcome, row) => outcome === OK && !isUpdate(history, row, description));

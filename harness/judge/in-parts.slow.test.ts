@@ -143,6 +143,19 @@ test('transactions get no false violation in parts, and the same verdict if the 
   onFixedSeed(() => expect([...outcomes]).toEqual(expect.arrayContaining([true, false])));
 });
 
+test('a part that merely had no read does not hide a later answer that cannot be interpreted', async () => {
+  const events = Array.from({ length: 60 }, (_, i): Event[] => {
+    const operation = { process: 0, f: i === 59 ? 'read' : 'write', key: `x${Math.floor(i / 2)}` };
+    return [
+      { ...operation, index: 2 * i, type: 'invoke', value: i === 59 ? null : i },
+      { ...operation, index: 2 * i + 1, type: 'ok', value: i === 59 ? { row: 58 } : null },
+    ];
+  }).flat();
+  const { inParts, parts } = await bothWays(events, register, 'regular', { operations: 10, overlap: 0 });
+  expect(parts).toBeGreaterThan(2);
+  expect(inParts).toMatchObject({ valid: 'unknown', reasonKind: 'malformed operation', isSuspicious: true });
+});
+
 const FAULTS = { runtime: 'sim', time: 15_000, nemesis: 'partition,kill', seed: 1 } as const;
 
 test.each([

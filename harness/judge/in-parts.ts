@@ -148,7 +148,11 @@ type Levels = Readonly<Record<string, MapLine['proof']>>;
 
 function merged(verdicts: readonly (Verdict & { readonly levels?: Levels })[]): Verdict {
   const withValidity = (wanted: Verdict['valid']) => verdicts.find(({ valid }) => valid === wanted);
-  const worst = withValidity(false) ?? withValidity('unknown') ?? (verdicts[0] as (typeof verdicts)[number]);
+  const worst =
+    withValidity(false) ??
+    verdicts.find((one) => one.isSuspicious) ??
+    withValidity('unknown') ??
+    (verdicts[0] as (typeof verdicts)[number]);
   const { checker, valid, reason, reasonKind, isSuspicious, disproves, extents, levels } = worst;
   const parts = Map.groupBy(
     verdicts.flatMap((verdict) => verdict.parts ?? []),
