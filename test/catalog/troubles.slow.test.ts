@@ -29,10 +29,9 @@ async function optionsOf({ name, options, verdict }: Trouble) {
 }
 
 test.for(TROUBLES)('$name is $verdict: $about', async (row) => {
-  const { result } = await runTest(
-    await prepare(row.hasQuota ? fileOf('quota') : system, await optionsOf(row)),
-    { needsMap: false },
-  );
+  const { result } = await runTest(await prepare(fileOf(row.file ?? 'system'), await optionsOf(row)), {
+    needsMap: false,
+  });
   expect(result.verdict, result.sentence).toBe(row.verdict);
   expect(result.sentence).toMatch(row.says ?? '');
   expect(result.hasBadNews ?? false).toBe(row.verdict === 'undecided');
@@ -41,7 +40,7 @@ test.for(TROUBLES)('$name is $verdict: $about', async (row) => {
 /** Only its words reveal an error about damaged data. */
 const isAboutDamage = ({ name }: Trouble): boolean => /checksums|damage/.test(name);
 
-test.for(TROUBLES.filter((row) => row.verdict !== 'pass' && !isAboutDamage(row)))(
+test.for(TROUBLES.filter((row) => row.verdict !== 'pass' && !row.file && !isAboutDamage(row)))(
   '$name does not pass if all messages are random letters',
   async (row) => {
     const { result } = await runTest(await prepare(fileOf('scrambled'), await optionsOf(row)), {

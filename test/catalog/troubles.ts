@@ -8,8 +8,8 @@ export interface Trouble {
   readonly about: string;
   readonly options: GivenOptions;
   readonly verdict: 'pass' | 'undecided' | 'violation';
-  /** True if the store's system file allows refusals to become more frequent. */
-  readonly hasQuota?: true;
+  /** The name of the system file in `troubled/`, if the row needs other limits than those of `system.ts`. */
+  readonly file?: 'quota' | 'elections';
   /** What the verdict's sentence must say. */
   readonly says?: RegExp;
 }
@@ -44,6 +44,7 @@ const SKIPPED_KILL = {
   nodes: 2,
   time: '20s',
 } as const;
+const DEPOSITIONS = { ...RESTARTS, nemesis: 'kill:leader', nemesisInterval: '1500ms', time: '45s' } as const;
 const UNEXPLAINED = /no fault explains/;
 const LASTING = /errors still occurred/;
 
@@ -71,6 +72,12 @@ export const TROUBLES: readonly Trouble[] = [
     CALM,
     UNEXPLAINED,
     'One write in thirty ends with an error, although there is no fault.',
+  ),
+  doubts(
+    'returns-errors',
+    { ...CALM, time: '30s' },
+    /expects the result of an update that has succeeded/,
+    'One write in thirty has no effect, and its client returns the error instead of throwing it.',
   ),
   doubts('drops-requests', { ...CALM, time: '12s' }, /no answer/, 'One request in thirty is never answered.'),
   doubts(
@@ -120,6 +127,23 @@ export const TROUBLES: readonly Trouble[] = [
     options: TWO_RESTARTS,
     verdict: 'violation',
     says: /no write succeeded/,
+  },
+  {
+    ...passes(
+      'leader-warms-up',
+      { ...DEPOSITIONS, onlyFaults: [0, 1, 2, 3, 4, 5, 6, 7] },
+      'A new leader refuses writes for 3 s, and eight leaders in a row are killed.',
+    ),
+    file: 'elections',
+  },
+  {
+    ...doubts(
+      'leader-stalls',
+      { ...DEPOSITIONS, onlyFaults: [0, 1] },
+      /no write was acknowledged/,
+      'A new leader refuses writes for 20 s, and two leaders in a row are killed.',
+    ),
+    file: 'elections',
   },
   doubts('never-writes', RESTARTS, /no write succeeded/, 'Every write is refused from the start.'),
   doubts(
@@ -256,7 +280,7 @@ export const TROUBLES: readonly Trouble[] = [
       EARLY_RESTART,
       'Each node admits 100 requests in a minute, which the limit `slowdown` allows.',
     ),
-    hasQuota: true,
+    file: 'quota',
   },
   doubts(
     'stays-throttled',

@@ -119,7 +119,12 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       }
       return jobOperations[f as keyof typeof jobOperations](table, key, input as never);
     };
+    /** For how long the first node refuses writes after it has become the leader again. */
+    const takeoverMs = { 'leader-warms-up': 3000, 'leader-stalls': 20_000 }[trouble ?? ''];
+    if (takeoverMs !== undefined) host.report({ role: id === first ? 'leader' : 'follower' });
     const commit = async (request: Request): Promise<unknown> => {
+      if (wasRestarted && request.f !== 'read' && upMs() < (takeoverMs ?? 0))
+        throw new NotApplied('the leader is taking over');
       const output = execute(request);
       await disk.sync();
       return output;
@@ -169,6 +174,7 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> =
       if (trouble === 'read-errors' && f === 'read' && isRare())
         throw new Error(`error ${random.below(1000)}`);
       if (trouble === 'write-errors' && f === 'write' && isRare()) throw new Error('internal error');
+      if (trouble === 'returns-errors' && f === 'write' && isRare()) return { error: 'busy' };
       if (trouble === 'rare-errors' && random.below(80) === 0) throw new Error('internal error');
       if (trouble === 'declared-errors' && isRare()) throw new Error('too many requests');
       if (trouble === 'conflicts' && isRare()) throw new NotApplied('the transaction conflicted');
