@@ -81,11 +81,10 @@ return #keys > 0 and table.concat(keys, ' ') or 'no keys'`;
 const LOCAL_FIELDS = 'radix-tree-keys radix-tree-nodes seen-time active-time iids-added iids-duplicates';
 
 /** Returns what this version is known to copy wrongly. `idle:p` is the consumer `p` while it has no pending entry. */
-const knownDifferences = (info: Readonly<Record<string, string>>): string =>
-  [
-    'valkey_version' in info ? 'idle:claimer idle:p idle:q' : 'idle:claimer',
-    info['redis_version']?.startsWith('7.0.') ? 'entries-read lag' : '',
-  ].join(' ');
+function knownDifferences(info: Readonly<Record<string, string>>): string {
+  if (info['redis_version']?.startsWith('7.0.')) return 'idle:claimer idle:p idle:q entries-read lag';
+  return 'valkey_version' in info ? 'idle:claimer idle:p idle:q' : 'idle:claimer';
+}
 
 /** A connection to one server. It is never reopened, so a restart or a failover ends a check with an ordinary error. */
 class Server implements Disposable {
