@@ -67,9 +67,9 @@ export function defineChecker(definition: CheckerDefinition): Checker {
     if (!problem) return whole as Verdict;
     const { part, rows } = unaffected(history, problem.rows, description);
     const verdict = part.length > 0 ? check(part, context) : undefined;
-    return verdict?.valid === false
-      ? withOriginalIds(verdict, rows)
-      : { ...unknown(problem.reason), reasonKind: problem.reasonKind, isSuspicious: true };
+    const { reason, reasonKind } = problem;
+    const ofRest = verdict?.valid === false ? withOriginalIds(verdict, rows) : unknown(reason);
+    return { ...ofRest, reason, reasonKind, isSuspicious: true };
   };
   const couldRefute = (history: History): boolean =>
     history.outcome.some((outcome, row) => outcome === OK && !isUpdate(history, row, description));

@@ -7,6 +7,7 @@ import { finalReadsDiffer, lostWrites } from './lost-writes.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
 import { annotationsNamed, type Annotation } from '../record/annotations.ts';
 import { quotesIn, reportOf } from '../record/node-reports-check.ts';
+import type { WorkerFailure } from './tasks.ts';
 import { masked } from '../support/secrets.ts';
 
 /**
@@ -86,8 +87,15 @@ function withIds(shown: NonNullable<Checked['shown']>, ids: Int32Array | undefin
 }
 
 /** Returns the result of a checker that crashed, or that had to be stopped. */
-export const withoutResult = (checker: string, reason: string): Checked => ({
-  verdict: { checker, valid: 'unknown', reason: masked(reason), anomalies: [], facts: {} },
+export const withoutResult = (checker: string, { failed, hasThrown }: WorkerFailure): Checked => ({
+  verdict: {
+    checker,
+    valid: 'unknown',
+    reason: masked(failed),
+    ...(hasThrown && { isSuspicious: true }),
+    anomalies: [],
+    facts: {},
+  },
 });
 
 /** Returns an anomaly without the details that only the counterexample needs. */

@@ -90,9 +90,7 @@ export async function checkInParts(
     const reply = await checkPart(part, seen);
     for (const [i, checker] of checkers.entries()) {
       const own = checks[i] as Checked[];
-      own.push(
-        'failed' in reply ? withoutResult(checker, reply.failed) : (reply.answer.checks[i] as Checked),
-      );
+      own.push('failed' in reply ? withoutResult(checker, reply) : (reply.answer.checks[i] as Checked));
       if (own.at(-1)?.verdict.valid === false) violated ??= part;
     }
     if ('failed' in reply) continue;
@@ -153,7 +151,9 @@ function merged(verdicts: readonly (Verdict & { readonly levels?: Levels })[]): 
     verdicts.find((one) => one.isSuspicious) ??
     withValidity('unknown') ??
     (verdicts[0] as (typeof verdicts)[number]);
-  const { checker, valid, reason, reasonKind, isSuspicious, disproves, extents, levels } = worst;
+  const { checker, valid, disproves, extents, levels } = worst;
+  // Not even a violation may hide that another part has an answer that cannot be interpreted.
+  const { reason, reasonKind, isSuspicious } = verdicts.find((one) => one.reasonKind) ?? worst;
   const parts = Map.groupBy(
     verdicts.flatMap((verdict) => verdict.parts ?? []),
     (part) => part.checker,

@@ -127,7 +127,7 @@ export async function judge(test: JudgedTest, read: RunHistory, options: JudgeOp
     checkers,
     async ({ name }, checker): Promise<Checked> => {
       const reply = await inThread({ ...task, checker, defersMap: needsMap !== false }, limits);
-      return 'answer' in reply ? reply.answer : withoutResult(name, reply.failed);
+      return 'answer' in reply ? reply.answer : withoutResult(name, reply);
     },
     { concurrency },
   );

@@ -18,7 +18,7 @@ import type { Finding } from './finding.ts';
 import { runsCommands, type JudgedProperties } from './properties.ts';
 import { summarize } from './sentence.ts';
 import type { CutShort, HistoryStatistics } from './statistics.ts';
-import { RECOVERY, symptomsOf, type Events } from './symptoms.ts';
+import { FORBIDDEN, RECOVERY, symptomsOf, type Events } from './symptoms.ts';
 import type { Checked } from './checked.ts';
 
 /** The input for {@link resultOf}. */
@@ -124,7 +124,15 @@ export function resultOf(judged: ResultInput): Result {
     ...(verdict !== 'pass' && {
       symptoms: symptomsOf(
         plan,
-        { checks: verdicts, suspicious, findings: required, cutShort, crashes, isEndedByCrash },
+        {
+          checks: verdicts,
+          suspicious,
+          findings: required,
+          cutShort,
+          crashes,
+          isEndedByCrash,
+          forbidden: statistics.judgedErrors?.violations ?? [],
+        },
         judged.events,
       ),
     }),
@@ -165,8 +173,7 @@ function requestedRateOf({ phases: [main] }: Plan, { phases }: HistoryStatistics
 /** Describes the errors that clients threw as a `Violation`, with one violation for each kind of message. */
 const violatingErrors = ({ judgedErrors }: HistoryStatistics): HistoryStatistics['violations'] =>
   groupsOf(judgedErrors?.violations ?? []).map(({ message, count, operations, nodes, first }) => ({
-    check: 'errors of the system',
-    kind: 'forbidden error',
+    ...FORBIDDEN,
     explanation:
       `${plural(count, 'operation')} (${operations.join(', ')}${nodes.length > 0 ? ` at ${nodes.join(', ')}` : ''}) ` +
       `ended with an error that must never occur, first at ${moment(first)}: “${message}”.`,
@@ -215,12 +222,12 @@ export const hasOwnWorkload = ({ workload }: Plan): boolean =>
   workload.inSystem === true || /[/\\.]/.test(workload.name);
 
 /**
- * Returns the checks that have no result because something went wrong, and not merely because the run tested too
+ * Returns the checks that have no result, for all or part of the history, because something went wrong, and not merely because the run tested too
  * little. Labrys cannot tell why a user's checker has no result, so it assumes the worse reason.
  */
 function suspiciousChecks(plan: Plan, checks: readonly Verdict[]): Verdict[] {
   return [...new Set([...checks, ...leaves(checks)])].filter(
-    ({ valid, isSuspicious }) => valid === 'unknown' && (isSuspicious === true || hasOwnWorkload(plan)),
+    ({ valid, isSuspicious }) => isSuspicious === true || (valid === 'unknown' && hasOwnWorkload(plan)),
   );
 }
 

@@ -331,7 +331,7 @@ const SUSPICIOUS = new Set(['recovery', 'growth', 'members', 'end state', 'store
 
 function recordedCheck({
   what,
-  details: { valid, reason, facts } = {},
+  details: { valid, reason, facts, isSuspicious } = {},
 }: AnnotationNamed<'checked'>): Verdict {
   const found = { checker: what, anomalies: [], facts: { ...facts } };
   return valid === true
@@ -340,7 +340,7 @@ function recordedCheck({
         ...found,
         valid: 'unknown',
         reason: String(reason),
-        ...(SUSPICIOUS.has(what) && { isSuspicious: true }),
+        ...((isSuspicious || SUSPICIOUS.has(what)) && { isSuspicious: true }),
       };
 }
 

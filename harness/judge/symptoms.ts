@@ -16,6 +16,7 @@ import type { Symptom } from '../record/result.ts';
 import { soundsLikeDamage } from '../support/error-kinds.ts';
 import { truncate } from '../support/truncate.ts';
 import type { RecordedCrash } from './crashes.ts';
+import type { Mishap } from './explanations.ts';
 import type { Finding } from './finding.ts';
 import type { CutShort } from './statistics.ts';
 
@@ -47,7 +48,11 @@ interface Outcome {
   readonly crashes: readonly RecordedCrash[];
   /** True if the run was cut short because a node crashed whenever it started. */
   readonly isEndedByCrash: boolean;
+  /** The errors that clients threw as a `Violation`. The checks list them only in groups. */
+  readonly forbidden: readonly Mishap[];
 }
+
+export const FORBIDDEN = { check: 'errors of the system', kind: 'forbidden error' } as const;
 
 /** The recorded events of a run. */
 export interface Events {
@@ -93,12 +98,12 @@ const descriptionOf = ({ reason, issue, until, source }: PlannedProblem): Sympto
  * verdict, because a run that goes wrong usually tests too little as well.
  */
 function occurrencesIn(outcome: Outcome, events: Events): Occurrence[] {
-  const { checks, suspicious, findings, cutShort, crashes, isEndedByCrash } = outcome;
+  const { checks, suspicious, findings, cutShort, crashes, isEndedByCrash, forbidden } = outcome;
   const output = annotationsNamed(events.annotations, 'failed').flatMap(
     (one) => one.details?.lastLines ?? [],
   );
   const violations = leaves(checks)
-    .filter(({ valid, checker }) => valid === false && checker !== CRASH)
+    .filter(({ valid, checker }) => valid === false && checker !== CRASH && checker !== FORBIDDEN.check)
     .flatMap(({ checker, anomalies }): Occurrence[] =>
       anomalies.length === 0
         ? [{ name: checker, text: '', periods: [] }]
@@ -116,12 +121,17 @@ function occurrencesIn(outcome: Outcome, events: Events): Occurrence[] {
   const bad = [
     ...crashes.map(ofCrash),
     ...violations,
+    ...forbidden.map((one) => ({
+      name: `${FORBIDDEN.check}/${FORBIDDEN.kind}`,
+      text: one.message,
+      periods: [one],
+    })),
     ...failures.map((message) => withoutVerdict('could not run', [message, ...output].join('\n'))),
     // An early end explains why the final state is unknown, but not the errors before it.
     ...missing
       .filter(({ isBadNews, cases }) => isBadNews && (!cutShort || cases))
       .flatMap((finding) => ofFinding(finding, healedAt)),
-    ...(cutShort ? [] : suspicious.map(ofCheck)),
+    ...suspicious.map(ofCheck).filter(({ needsRecovery }) => !cutShort || !needsRecovery),
   ];
   if (bad.length > 0) return withOneOutage(bad);
   return [
@@ -163,9 +173,10 @@ const ofCrash = ({ what, title, time, details: { message, lastLines = [] } }: Re
   periods: [{ from: time, to: time }],
 });
 
-const ofCheck = ({ checker, reason = '' }: Verdict): Occurrence => ({
+const ofCheck = ({ checker, reason = '', reasonKind }: Verdict): Occurrence => ({
   ...withoutVerdict(checker, reason),
-  needsRecovery: true,
+  // No outage explains an answer that cannot be interpreted.
+  needsRecovery: reasonKind === undefined,
 });
 
 const ofFinding = ({ what, shortfall, cases, needsRecovery }: Finding, healedAt: number): Occurrence[] =>

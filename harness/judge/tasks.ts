@@ -40,7 +40,13 @@ export interface Answers {
   map: readonly MapLine[];
 }
 
-export type WorkerReply<Answer> = { readonly answer: Answer } | { readonly failed: string };
+export type WorkerReply<Answer> = { readonly answer: Answer } | WorkerFailure;
+
+export interface WorkerFailure {
+  readonly failed: string;
+  /** True if the task threw an error, as opposed to running out of time or memory. */
+  readonly hasThrown?: true;
+}
 
 export async function perform(task: Task): Promise<Answers[Task['kind']]> {
   switch (task.kind) {

@@ -13,5 +13,7 @@ const reply = (one: WorkerReply<unknown>): void => parentPort?.postMessage(one);
 parentPort?.on('message', (task: Task) => {
   perform(task)
     .then((answer) => reply({ answer }))
-    .catch((error: unknown) => reply({ failed: error instanceof Error ? error.message : String(error) }));
+    .catch((error: unknown) =>
+      reply({ failed: error instanceof Error ? error.message : String(error), hasThrown: true }),
+    );
 });

@@ -310,6 +310,8 @@ const anyAnnotation = v.variant('name', [
       valid: v.optional(v.union([flag, v.literal('unknown')])),
       /** The reason why the check could not reach a verdict. */
       reason: v.optional(string),
+      /** True if that is because the check could not interpret what a node had reported. */
+      isSuspicious: v.optional(flag),
       facts: v.optional(mapOf(v.union([string, figure]))),
     }),
   ),

@@ -27,7 +27,7 @@ export function checkPrintedReports(
   format: Format,
   lines: readonly RawLine[],
   recorder: Recorder,
-): Pick<Verdict, 'valid' | 'reason' | 'facts'> | undefined {
+): Pick<Verdict, 'valid' | 'reason' | 'isSuspicious' | 'facts'> | undefined {
   const { printed, problem } = readReports(format, lines);
   const reports = new NodeReports();
   const record = contradictionRecorder(recorder, PRINTED_REPORTS);
@@ -58,8 +58,8 @@ export function checkPrintedReports(
     }
   }
   if (isViolated) return undefined;
-  const reason = problem ?? (printed.length === 0 ? noReports(format) : undefined);
-  return reason === undefined ? { valid: true, facts } : { valid: 'unknown', reason, facts };
+  if (problem !== undefined) return { valid: 'unknown', reason: problem, isSuspicious: true, facts };
+  return printed.length > 0 ? { valid: true, facts } : { valid: 'unknown', reason: noReports(format), facts };
 }
 
 /** Returns what the reports in these lines say about the status of their nodes. */

@@ -23,7 +23,7 @@ export interface Trial extends Required<SwarmOutcome> {
   /** True if the test ran in reused threads. See {@link TrialRun.hasReused}. */
   readonly hasReused: boolean;
   /**
-   * True if the test found a violation that is not known, or could not start, in which case its swarm runs no more
+   * True if the test found a violation or could not start, and that is not a known problem. Its swarm then runs no more
    * tests.
    */
   readonly endsSwarm: boolean;
@@ -90,7 +90,7 @@ export async function tryOne(
     plan,
     result,
     hasReused,
-    endsSwarm: hasNewViolation(outcome) || run.failure !== undefined,
+    endsSwarm: hasNewViolation(outcome) || (run.failure !== undefined && !outcome.isKnown),
     work: {
       events: run.events,
       elements: run.elements,

@@ -160,7 +160,9 @@ export class AssertionRecorder {
     this.#hasBegun = false;
     const reason = this.#problem;
     if (reason !== undefined)
-      ignoringFullDisk(() => this.#recorder.annotate('checked', 'assertions', { details: { reason } }));
+      ignoringFullDisk(() =>
+        this.#recorder.annotate('checked', 'assertions', { details: { reason, isSuspicious: true } }),
+      );
   }
 
   #flush(): void {

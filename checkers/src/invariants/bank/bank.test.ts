@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { check } from '../../check.ts';
 import { checkWithCounterexamples } from '../../testing/check-counterexamples.ts';
 import { historyFromPicture } from '../../testing/history-from-picture.ts';
 import { objectHistory } from '../../testing/object-history.ts';
@@ -384,3 +385,12 @@ test.each([
     expect(checkWithCounterexamples(bank(options), history, coveredAccounts).valid).toBe(valid);
   },
 );
+
+test('a balance that has wrapped around is not forgiven like a lack of evidence', async () => {
+  const read = { process: 0, f: 'read' };
+  const events = [
+    { ...read, type: 'invoke', value: null },
+    { ...read, type: 'ok', value: { a: 2n ** 64n - 1n, b: 11 } },
+  ] as const;
+  expect(await check(events, bank({ total: 10 }))).toMatchObject({ valid: 'unknown', isSuspicious: true });
+});

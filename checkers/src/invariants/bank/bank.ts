@@ -183,7 +183,7 @@ function check(history: History, options: BankOptions): Verdict {
   return verdictFrom('bank', {
     anomalies,
     reason,
-    isSuspicious: unanswered > 0,
+    isSuspicious: unanswered > 0 || largeBalances > 0,
     disproves: ['serializable', 'snapshot isolation'],
     extents: Object.entries(effects).flatMap(([kind, effect]) =>
       extent(counts[kind as Kind], counts.reads, 'reads', effect, kind),
