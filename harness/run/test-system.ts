@@ -20,7 +20,7 @@ import type { Print } from './store.ts';
 import { stoppingEarly, type RealSwarmOptions } from './swarm-part.ts';
 import { NO_TESTS, outcomeWords, withTest } from './swarm-totals.ts';
 import { ThreadPolicy, withReusedThreads, type TrialRun } from './thread-policy.ts';
-import type { Selected } from './try-one.ts';
+import type { Selected, Trial } from './try-one.ts';
 import { waitingFor } from '../support/waiting.ts';
 
 export interface TestSystemOptions extends RealSwarmOptions {
@@ -54,7 +54,7 @@ export async function testSystem(
     try {
       // Reserve one CPU core for this process itself.
       await scheduler.reserve(1);
-      return await selectTest(seeded, { threads, scheduler }, observer.print);
+      return await selectTest(seeded, { threads, scheduler }, { print: observer.print });
     } finally {
       // Shut down the worker processes in the background, so that a busy worker does not delay the report.
       const ended = scheduler[Symbol.asyncDispose]();
@@ -145,12 +145,15 @@ interface Found extends Selected {
 
 /**
  * Runs the tests of a simulated swarm in memory, and picks the one to record, such as the first test with a violation.
- * A test that is not a swarm is returned without being run.
+ * A test that is not a swarm is returned without being run. `onTried` is called with the result of each test.
  */
 export async function selectTest(
   swarm: Test,
   search: SearchOptions,
-  print: Print = () => {},
+  {
+    print = () => {},
+    onTried,
+  }: { readonly print?: Print; readonly onTried?: ((tried: Trial) => void) | undefined } = {},
 ): Promise<Found> {
   const tests = divideSwarm(swarm.options);
   if (tests.length === 1) return { options: tests[0] as TestOptions };
@@ -165,6 +168,7 @@ export async function selectTest(
     const { options, verdict, hasBadNews, isKnown, plan, result, figures } = tried;
     done.push({ options, verdict, hasBadNews, isKnown, sentence: result.sentence });
     work.push(tried.work);
+    onTried?.(tried);
     totals = withTest(totals, figures);
     if (hasNewViolation(tried)) violation = run;
     else print(`${outcomeWords(result)} in test ${done.length}${count}: ${localCommand(plan.reproduce)}`);

@@ -20,7 +20,11 @@ async function optionsOf({ name, options, verdict }: Trouble) {
   for (let seed = 1; seed <= MAX_SEEDS; seed++) {
     const parsed = parseOptions({ ...usual, ...options, seed, options: { trouble: name } });
     const printed: string[] = [];
-    const selected = await selectTest({ system, options: parsed }, {}, (line) => void printed.push(line));
+    const selected = await selectTest(
+      { system, options: parsed },
+      {},
+      { print: (line) => void printed.push(line) },
+    );
     if (options.nemesis !== 'swarm' || verdict === 'pass') return selected.options;
     const reasons = printed.filter((_, i) => printed[i - 1]?.startsWith('no verdict'));
     if (reasons.length === 1 && !reasons[0]?.includes('not enough evidence')) return selected.options;

@@ -63,7 +63,7 @@ function row(test: CampaignTest, nights: readonly string[], folders: ReadonlySet
   const { worst } = last;
   const { tone, label } = tonightLabel(test, nights);
   const counts = swarmCountsOf(last.runs);
-  const details = [detailOf(worst), counts && !last.searched && describeCounts(counts)].filter(Boolean);
+  const details = [detailOf(worst), counts && describeCounts(counts)].filter(Boolean);
   return html`<tr ${filterData(worst, last.outcome)}>
     <td>
       ${linkTo(worst, folders, html`<b>${subjectOf(worst)}</b>`)}<br /><small class="quiet"

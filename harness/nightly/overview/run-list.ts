@@ -1,10 +1,11 @@
 import { formatCount, formatName, plural, startOf } from '../../report/format.ts';
 import { html, type Html } from '../../report/markup/html.ts';
 import { scroll } from '../../report/sections/scroll.ts';
-import { detailOf, filterData, outcomeLabels, subjectOf } from '../reports/labels.ts';
+import { detailOf, filterData, outcomeLabels, subjectOf, swarmCountsOf } from '../reports/labels.ts';
 import { linkTo, reportOf, rowOf } from './link.ts';
 import { outcomeOf, type Campaign, type Night, type NightOutcome } from '../campaign/campaign.ts';
 import { isKnown } from '../campaign/known-violations.ts';
+import type { SwarmCounts } from '../../record/plan.ts';
 import { knownProblemsIn, standingOf } from '../../record/signature.ts';
 import { describeCounts, extentOfKnown, knownProblem } from '../../report/known-problems.ts';
 import { NIGHTS, RECENT_LINES } from '../keep/old-lines.ts';
@@ -14,6 +15,8 @@ import { nightLabel, type TrendLine } from '../../report/trend/trend.ts';
 interface Listed {
   readonly line: TrendLine;
   readonly outcome: NightOutcome;
+  /** If the row stands for a swarm, its totals and all of its recorded runs. */
+  readonly swarm?: { readonly counts: SwarmCounts; readonly runs: readonly TrendLine[] } | undefined;
 }
 
 /** The order in which the runs of one day are listed, by outcome. */
@@ -40,13 +43,16 @@ export function runList(lines: readonly TrendLine[], campaign: Campaign, folders
     nights.flatMap((night) => night.runs.map((line) => [line.run, listed(line, night)] as const)),
   );
   const day = ({ line }: Listed): string => line.night.slice(0, 10);
-  const swarmOf = ({ night, test, seed }: TrendLine): string => JSON.stringify([night, test, seed]);
-  const represented = new Set(lines.filter(({ swarm }) => swarm).map(swarmOf));
+  const swarms = swarmsIn(lines, nights);
+  const represented = new Set(swarms.values().flatMap(({ runs }) => runs.map(({ run }) => run)));
   const runs = lines
     // A swarm has one row. Its other tests are listed only if they need attention.
-    .filter((line) => line.swarm || !isKnown(line) || !represented.has(swarmOf(line)))
+    .filter(
+      (line) =>
+        swarms.has(line.run) || !represented.has(line.run) || !(isKnown(line) || line.verdict === 'pass'),
+    )
     .filter(({ run }, i) => i >= lines.length - RECENT_LINES || folders.has(run) || linked.has(run))
-    .map((line) => ofNights.get(line.run) ?? listed(line))
+    .map((line): Listed => ({ ...(ofNights.get(line.run) ?? listed(line)), swarm: swarms.get(line.run) }))
     .toReversed()
     .toSorted((a, b) =>
       day(a) === day(b) ? ORDER.indexOf(a.outcome) - ORDER.indexOf(b.outcome) : day(a) < day(b) ? 1 : -1,
@@ -84,6 +90,28 @@ export function runList(lines: readonly TrendLine[], campaign: Campaign, folders
 }
 
 /**
+ * Maps the name of each run that stands for a swarm to that swarm. If a nightly run has simulated a swarm with many
+ * seeds, all of them count as one swarm.
+ */
+function swarmsIn(
+  lines: readonly TrendLine[],
+  nights: readonly Night[],
+): Map<string, NonNullable<Listed['swarm']>> {
+  const swarms = new Map<string, NonNullable<Listed['swarm']>>();
+  for (const runs of Map.groupBy(lines, ({ night, test, seed }) =>
+    JSON.stringify([night, test, seed]),
+  ).values())
+    for (const { run, swarm } of runs) if (swarm) swarms.set(run, { counts: swarm, runs });
+  for (const { worst, runs, searched } of nights) {
+    const counts = searched && swarmCountsOf(runs);
+    if (!counts) continue;
+    for (const { run } of runs) swarms.delete(run);
+    swarms.set(worst.run, { counts, runs });
+  }
+  return swarms;
+}
+
+/**
  * Returns a run with the outcome to show for it. A run counts as having missed a seeded bug only if no other seed in
  * the same nightly run found the bug.
  */
@@ -92,26 +120,27 @@ function listed(line: TrendLine, night?: Night): Listed {
   return { line, outcome: isMiss ? line.verdict : outcomeOf(line) };
 }
 
-function row({ line, outcome }: Listed, folders: ReadonlySet<string>): Html {
+function row({ line, outcome, swarm }: Listed, folders: ReadonlySet<string>): Html {
   const { glyph, tone, label } = outcomeLabels[outcome];
-  const { run, swarm, signatures = [] } = line;
-  const problems = knownProblemsIn(line.symptoms);
+  const { run, signatures = [] } = line;
+  const problems = knownProblemsIn((swarm?.runs ?? [line]).flatMap(({ symptoms = [] }) => symptoms));
+  const isPartlyKnown = standingOf(line) !== 'known' && knownProblemsIn(line.symptoms).length > 0;
   const hasReport = reportOf(line, folders) !== undefined;
   const cells = [
     html`<td><span class="${tone}">${glyph} ${label}</span></td>`,
     html`<td>${linkTo(line, folders, subjectOf(line))} <small>${detailOf(line)}</small></td>`,
     html`<td>
       ${[
-        swarm && outcome !== 'pass' && html`<b>${describeCounts(swarm)}.</b> `,
-        !(swarm && outcome === 'known') && formatName(line.sentence, 240),
-        standingOf(line) !== 'known' && problems.length > 0 && html`<p>${extentOfKnown(line)}</p>`,
+        swarm && html`<b>${describeCounts(swarm.counts)}.</b> `,
+        !(swarm && (outcome === 'known' || outcome === 'pass')) && formatName(line.sentence, 240),
+        isPartlyKnown && html`<p>${extentOfKnown(line)}</p>`,
         problems.map((problem) => html`<p class="known">${knownProblem(problem)}</p>`),
         signatures.map((signature) => html`<code data-signature="${signature}">${signature}</code>`),
         !hasReport &&
           html`<small>No report is available. To repeat the run:</small><code>${reproduceOf(line)}</code>`,
       ]}
     </td>`,
-    html`<td class="num">${formatCount((swarm ?? line).operations)}</td>`,
+    html`<td class="num">${formatCount((swarm?.counts ?? line).operations)}</td>`,
     html`<td class="num">${line.seed}</td>`,
     html`<td class="num" data-label="started">
       ${nightLabel(startOf(run) === undefined ? line.night : run)}

@@ -37,9 +37,13 @@ export const isOfSwarm = ({
 }: Pick<TrendLine, 'test' | 'derivedSeed' | 'searched'>): boolean =>
   (derivedSeed ?? searched) !== undefined && isSwarm(nemesisOf(test));
 
-/** Adds up the totals of the swarms that these runs represent. Returns undefined if none of them represents a swarm. */
+/**
+ * Adds up the totals of the swarms that one test's runs represent, including those that were only simulated in memory.
+ * Returns undefined if none of them represents a swarm.
+ */
 export function swarmCountsOf(runs: readonly TrendLine[]): SwarmCounts | undefined {
-  const swarms = runs.flatMap(({ swarm }) => swarm ?? []);
+  const searched = runs.findLast((line) => line.searched && isOfSwarm(line))?.searched?.counts;
+  const swarms = [...runs.flatMap(({ swarm }) => swarm ?? []), ...(searched ? [searched] : [])];
   const sum = (field: keyof SwarmCounts): number =>
     swarms.reduce((total, one) => total + (one[field] ?? 0), 0);
   const [tests, undecided, operations] = [sum('tests'), sum('undecided'), sum('operations')];

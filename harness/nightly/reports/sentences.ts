@@ -6,7 +6,7 @@ import { describeAbsence } from '../../report/trend/absence.ts';
 import { swarmCountsOf } from './labels.ts';
 import { sinceWhen } from '../../report/trend/since.ts';
 import { describeCounts, describeProblem } from '../../report/known-problems.ts';
-import { nightLabel, type Searched } from '../../report/trend/trend.ts';
+import { knownAs, nightLabel, type Searched, type TrendLine } from '../../report/trend/trend.ts';
 import { formatCount, formatDuration, plural } from '../../report/format.ts';
 
 /** Returns a test's command line without the leading `npx labrys test`. */
@@ -16,7 +16,9 @@ export const shortName = (test: string): string => test.replace(/^npx labrys tes
  * Summarizes the results of simulating a test with many seeds, as in `1,204 simulated tests, 6 h 4 min in total: 3 with
  * a violation, 14 undecided.`
  */
-export function describeSearch({ tests, seconds, violations, undecided, failed }: Searched): string {
+export function describeSearch({ tests, seconds, violations, undecided, failed, counts }: Searched): string {
+  if (counts?.known)
+    return `${describeCounts(counts)}. They were simulated for ${formatDuration(seconds)} in total.`;
   const outcomes = [
     violations === 0 ? 'no violation' : `${formatCount(violations)} with a violation`,
     ...(undecided > 0 ? [`${formatCount(undecided)} undecided`] : []),
@@ -60,6 +62,19 @@ export function describeUnmet(night: Pick<Night, 'runs'>): readonly string[] {
       ];
 }
 
+/** Returns the runs of a night that first showed a violation that is not known, beginning with the worst run. */
+export function distinctViolations({
+  worst,
+  runs,
+}: Night): readonly { readonly line: TrendLine; readonly signatures: readonly string[] }[] {
+  const seen = new Set<string>();
+  return [worst, ...runs].flatMap((line) => {
+    const signatures = (line.signatures ?? []).filter((one) => !seen.has(one) && !knownAs(line, one));
+    for (const one of signatures) seen.add(one);
+    return signatures.length > 0 ? { line, signatures } : [];
+  });
+}
+
 /** Describes in a few sentences what happened in a test's most recent nightly run. */
 export function sentenceOf({ change, nights, absence }: CampaignTest, { known }: Campaign): string {
   const { worst, night, outcome, runs, searched } = nights.at(-1) as Night;
@@ -73,16 +88,19 @@ export function sentenceOf({ change, nights, absence }: CampaignTest, { known }:
       : [],
   );
   const counts = swarmCountsOf(runs);
-  const ofSwarm =
-    counts && outcome !== 'pass' && !searched ? [`The swarm had ${describeCounts(counts)}.`] : [];
+  const ofSwarm = counts && outcome !== 'pass' ? [`The swarm had ${describeCounts(counts)}.`] : [];
   if (outcome === 'known' && !absence)
     return [...problemsOf(nights.slice(-1)).map(describeProblem), ...(counts ? ofSwarm : [sentence])].join(
       ' ',
     );
   const violations = runs.filter(({ verdict }) => verdict === 'violation').length;
   const since = sinceWhen(nights.map((each) => each.worst));
+  const others = distinctViolations(nights.at(-1) as Night).filter(({ line }) => line !== worst);
   return [
     absence ? `An earlier violation is fixed. ${describeAbsence(absence)}` : sentence,
+    ...(others.length > 0
+      ? [`Other runs showed ${others.flatMap(({ signatures }) => signatures).join(', ')}.`]
+      : []),
     ...(since === undefined || change === undefined ? [] : [since]),
     ...(worst.replays === undefined
       ? []

@@ -4,12 +4,19 @@ import { formatCount, plural } from '../../report/format.ts';
 import { isFresh, ranLast, type Night, type CampaignTest } from '../campaign/campaign.ts';
 import { describeAbsence } from '../../report/trend/absence.ts';
 import { factsOf, regressionOf, reproduceOf, SHRUNK } from '../../report/trend/regression.ts';
-import { describeSearch, describeUnmet, noteOf, shortName, unmetAssertions } from './sentences.ts';
+import {
+  describeSearch,
+  describeUnmet,
+  distinctViolations,
+  noteOf,
+  shortName,
+  unmetAssertions,
+} from './sentences.ts';
 import { EXPECTED, headlineOf } from '../overview/summary.ts';
 import { displayPath, shellPath } from '../../support/source-location.ts';
 import { command, localCommand } from '../../support/hints.ts';
 import type { NightResult } from '../end-night.ts';
-import { knownAs, type TrendLine } from '../../report/trend/trend.ts';
+import type { TrendLine } from '../../report/trend/trend.ts';
 import { knownProblemsIn, standingOf } from '../../record/signature.ts';
 import { describeProblem } from '../../report/known-problems.ts';
 import { withSeed } from '../../support/shell-words.ts';
@@ -138,24 +145,20 @@ const absentViolation = ({ test, change, absence }: CampaignTest): string[] =>
     : [];
 
 /**
- * Returns lines that show how to reproduce a new violation, when it was introduced, and which signature to list under
+ * Returns lines that show how to reproduce each violation of a test, when it was introduced, and which signature to list under
  * `known` in the configuration.
  */
 export function reproduction({ nights }: CampaignTest, results: string): string[] {
-  const { worst } = nights.at(-1) as Night;
-  const { replays, signatures = [], run, shrunk } = worst;
-  const regression = regressionOf(
-    nights.flatMap(({ runs }) => runs),
-    worst,
-  );
-  const shown = replays === undefined ? '' : `  (${replays.violations} of ${replays.of} times)`;
-  return [
-    `  reproduce  ${localCommand(reproduceOf(worst))}${shown}`,
-    `  shrink     ${command('shrink')} ${shellPath(join(results, run))}`,
-    ...(shrunk ? [`  small run  ${displayPath(join(results, run, SHRUNK, 'index.html'))}`] : []),
-    ...factsOf(worst, regression).map(([label, text]) => `  ${label.padEnd(11)}${text}`),
-    ...signatures
-      .filter((signature) => !knownAs(worst, signature))
-      .map((signature) => `  signature  ${signature}`),
-  ];
+  const all = nights.flatMap(({ runs }) => runs);
+  return distinctViolations(nights.at(-1) as Night).flatMap(({ line, signatures }) => {
+    const { replays, run, shrunk } = line;
+    const shown = replays === undefined ? '' : `  (${replays.violations} of ${replays.of} times)`;
+    return [
+      `  reproduce  ${localCommand(reproduceOf(line))}${shown}`,
+      `  shrink     ${command('shrink')} ${shellPath(join(results, run))}`,
+      ...(shrunk ? [`  small run  ${displayPath(join(results, run, SHRUNK, 'index.html'))}`] : []),
+      ...factsOf(line, regressionOf(all, line)).map(([label, text]) => `  ${label.padEnd(11)}${text}`),
+      ...signatures.map((signature) => `  signature  ${signature}`),
+    ];
+  });
 }

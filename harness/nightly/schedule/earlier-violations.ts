@@ -1,3 +1,4 @@
+import type { Symptom } from '../../record/result.ts';
 import type { Absence } from '../../report/trend/absence.ts';
 import { SeedSet } from '../../report/trend/seed-set.ts';
 import type { SignatureState } from '../../report/trend/signature-states.ts';
@@ -31,6 +32,12 @@ export class EarlierViolations {
   /** Returns true if the violation with this signature has not appeared in this nightly run so far. */
   isAbsent(signature: string): boolean {
     return !this.#tonight.some(({ signatures }) => signatures?.includes(signature));
+  }
+
+  /** Returns whether a run of a test in this nightly run has shown a symptom as the same known problem. */
+  hasShown(test: string, { name, known }: Symptom): boolean {
+    const isSame = (other: Symptom): boolean => other.name === name && other.known?.reason === known?.reason;
+    return this.#tonight.some((line) => line.test === test && line.symptoms?.some(isSame));
   }
 
   /** Returns the earlier violations of a test that have not appeared in this nightly run so far. */

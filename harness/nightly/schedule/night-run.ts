@@ -21,7 +21,7 @@ import type { TestOptions } from '../../plan/test-options.ts';
 import type { Scheduler } from '../../run/scheduler.ts';
 import { HEAVY_PROCESSORS } from '../../run/side-by-side.ts';
 import { selectTest } from '../../run/test-system.ts';
-import type { Selected } from '../../run/try-one.ts';
+import type { Selected, Trial } from '../../run/try-one.ts';
 import { ThreadPolicy } from '../../run/thread-policy.ts';
 import { localCommand } from '../../support/hints.ts';
 import type { Interrupts } from '../../support/interrupt.ts';
@@ -38,7 +38,7 @@ import {
   type NightBudget,
   type SeedCost,
 } from './budget.ts';
-import { Search, triedTests, type SeedTrial } from './search-seeds.ts';
+import { asSeedTrial, NO_COUNTS, Search, triedTests, withTrial, type SeedTrial } from './search-seeds.ts';
 import type { NightRecord } from '../campaign/night-record.ts';
 import { runInTerminal } from '../reports/terminal.ts';
 import { withSeed } from '../../support/shell-words.ts';
@@ -75,6 +75,8 @@ type Job = { readonly test: NightTest; readonly seed: number } & (
   | {
       /** Runs the test with a new seed. For a simulated swarm, the test to record has yet to be selected. */
       readonly kind: 'new';
+      /** Called with the result of each test of a simulated swarm. */
+      readonly onTried?: (tried: Trial) => void;
     }
   | {
       /** Runs a seed that showed a violation in an earlier nightly run. */
@@ -257,9 +259,24 @@ export class NightRun {
     // An invalid command line takes no time to report, so it is reported even if the budget is spent.
     if ((test.problem === undefined ? this.#stop : this.#request.interrupted.stop).aborted) return undefined;
     const seed = this.#nextSeed(test);
-    const line = await this.#runJob({ kind: 'new', test, seed });
-    if (line && standingOf(line) === 'violation') await this.#findOtherViolations(test, seed, Infinity);
+    const known: SeedTrial[] = [];
+    const onTried = (tried: Trial): void =>
+      void (tried.isKnown && known.push(asSeedTrial(test.test, tried, 0)));
+    const line = await this.#runJob({ kind: 'new', test, seed, onTried });
+    await this.#recordKnown(test, seed, known);
+    if (line && standingOf(line) === 'violation') await this.#findOtherViolations(test, seed, Infinity, line);
     return line;
+  }
+
+  /**
+   * Records the first of these tests that shows each known problem, unless this nightly run has recorded it already. The
+   * reports know only the recorded runs, so they would otherwise miss all problems of a swarm but the first.
+   */
+  async #recordKnown(test: NightTest, seed: number, tests: readonly SeedTrial[]): Promise<void> {
+    for (const tried of tests) {
+      const isNew = tried.isKnown && tried.known?.some((one) => !this.#earlier.hasShown(test.test, one));
+      if (isNew && !this.#stop.aborted) await this.#runJob({ kind: 'confirmation', test, seed, tried });
+    }
   }
 
   /**
@@ -317,6 +334,7 @@ export class NightRun {
       if (isReal) search.add(seed, tests);
       else this.#threads.distrust();
       if (line !== undefined) await this.#followUp(job, line);
+      if (isReal) await this.#recordKnown(test, seed, tests);
       if (isReal && hasNewViolation(tried)) await this.#findOtherViolations(test, seed, until);
       if (isReal) return;
     } while (!this.#stop.aborted);
@@ -325,16 +343,21 @@ export class NightRun {
   /**
    * Simulates all tests of a swarm that has found a violation, so that a frequent bug does not hide the others. Records
    * the first test with each signature that this nightly run has not seen.
+   *
+   * @param first the run that has the swarm's totals up to its first violation, which are then completed
    */
-  async #findOtherViolations(test: NightTest, seed: number, until: number): Promise<void> {
+  async #findOtherViolations(test: NightTest, seed: number, until: number, first?: TrendLine): Promise<void> {
     const { record, scheduler, stopOnViolation } = this.#request;
     if (stopOnViolation || !isDivided(test) || !isOpenEnded(test.options) || this.#stop.aborted) return;
     const lines = record.read().filter((line) => line.night === record.plan.night && line.test === test.test);
     const seen = new Set(lines.flatMap(({ signatures = [] }) => signatures));
-    const news: SeedTrial[] = [];
+    const [news, known]: [SeedTrial[], SeedTrial[]] = [[], []];
+    let counts = NO_COUNTS;
     {
       using searchWorker = scheduler.searchWorker();
       for await (const tried of triedTests(test, seed, { threads: this.#threads, searchWorker, after: [] })) {
+        counts = withTrial(counts, tried);
+        if (tried.isKnown) known.push(tried);
         if (hasNewViolation(tried) && tried.signatures.some((signature) => !seen.has(signature))) {
           news.push(tried);
           for (const signature of tried.signatures) seen.add(signature);
@@ -342,7 +365,9 @@ export class NightRun {
         if (this.#stop.aborted || performance.now() + tried.tookMs > until) break;
       }
     }
+    if (first?.swarm && counts.tests > first.swarm.tests) record.add({ ...first, swarm: counts });
     for (const tried of news) await this.#runJob({ kind: 'confirmation', test, seed, tried });
+    await this.#recordKnown(test, seed, known);
   }
 
   /**
@@ -403,8 +428,10 @@ export class NightRun {
 
   /** Adds the statistics of a test's in-memory simulations to the test's latest line in `trend.jsonl`. */
   #recordFigures(test: NightTest): void {
-    const [line, search] = [this.#last.get(test.test), this.#searches.get(test)?.search];
-    if (line && search) this.#request.record.add({ ...line, searched: search.searched });
+    const { record } = this.#request;
+    const [last, search] = [this.#last.get(test.test), this.#searches.get(test)?.search];
+    if (!last || !search) return;
+    record.add({ ...(record.read().find(({ run }) => run === last.run) ?? last), searched: search.searched });
   }
 
   /**
@@ -462,7 +489,8 @@ export class NightRun {
         ({ decided } = this.#searchOf(test).search);
       } else if ((await this.#runNewSeed(test))?.verdict !== 'undecided') decided++;
     }
-    this.#recordFigures(test);
+    if (this.#searches.get(test)?.search.hasBadNews) await this.#recordSearch(test);
+    else this.#recordFigures(test);
   }
 
   async #runJob(job: Job): Promise<TrendLine | undefined> {
@@ -634,7 +662,8 @@ export class NightRun {
     if (chosenOptionsOf(job) !== undefined || !isDivided(test)) return undefined;
     using searchWorker = scheduler.searchWorker();
     const swarm = { system: test.system, options: { ...test.options, seed } };
-    return await selectTest(swarm, { threads, searchWorker, scheduler }).catch(() => undefined);
+    const onTried = job.kind === 'new' ? job.onTried : undefined;
+    return await selectTest(swarm, { threads, searchWorker, scheduler }, { onTried }).catch(() => undefined);
   }
 
   #requestOf(job: Job): Pick<TestRequest, 'system' | 'options' | 'interrupts'> {

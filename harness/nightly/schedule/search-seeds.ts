@@ -1,7 +1,8 @@
 import { jointVerdict, recordedOf } from '../../plan/swarm/outcome.ts';
-import type { RunVerdict } from '../../record/result.ts';
+import type { SwarmCounts } from '../../record/plan.ts';
+import type { RunVerdict, Symptom } from '../../record/result.ts';
 import { SeedSet } from '../../report/trend/seed-set.ts';
-import { signaturesOf } from '../../record/signature.ts';
+import { signatureOf, signaturesOf, standingOf } from '../../record/signature.ts';
 import type { Searched } from '../../report/trend/trend.ts';
 import { searchSwarm, type SearchOptions } from '../../run/search.ts';
 import type { Trial as TrialRun } from '../../run/try-one.ts';
@@ -16,8 +17,33 @@ export interface SeedTrial
     Pick<TrialRun, 'options' | 'verdict' | 'elections' | 'faults' | 'states'>,
     Partial<Pick<TrialRun, 'plan' | 'result' | 'hasBadNews' | 'isKnown' | 'hasReused'>> {
   readonly signatures: readonly string[];
+  /** The symptoms that are known, each named by its complete signature. */
+  readonly known?: readonly Symptom[];
   /** How long the test took in real time, in milliseconds. */
   readonly tookMs: number;
+}
+
+/** Adds the signatures that a trial has as part of a nightly run's test, which is given by its command line. */
+export function asSeedTrial(test: string, tried: TrialRun, tookMs: number): SeedTrial {
+  const plan = { ...tried.plan, night: { name: '', test } };
+  const known = (tried.result.symptoms ?? []).flatMap(({ name, known }) =>
+    known ? { name: signatureOf(plan, name), known } : [],
+  );
+  return { ...tried, signatures: signaturesOf(plan, tried.result), known, tookMs };
+}
+
+export const NO_COUNTS: SwarmCounts = { tests: 0, undecided: 0, operations: 0 };
+
+/** Returns the counts with one more test added. */
+export function withTrial(counts: SwarmCounts, { verdict, result }: SeedTrial): SwarmCounts {
+  const standing = standingOf(result ?? { verdict });
+  return {
+    tests: counts.tests + 1,
+    undecided: counts.undecided + Number(standing === 'undecided' || standing === 'could-not-run'),
+    violations: (counts.violations ?? 0) + Number(standing === 'violation'),
+    known: (counts.known ?? 0) + Number(standing === 'known'),
+    operations: counts.operations + (result?.metrics.operations ?? 0),
+  };
 }
 
 const FAILED = { verdict: 'could-not-run', signatures: [], elections: 0, faults: [], states: [] } as const;
@@ -36,8 +62,7 @@ export async function* triedTests(
   let began = performance.now();
   try {
     for await (const { tried } of searchSwarm({ system, options }, search)) {
-      const signatures = signaturesOf({ ...tried.plan, night: { name: '', test } }, tried.result);
-      yield { ...tried, signatures, tookMs: performance.now() - began };
+      yield asSeedTrial(test, tried, performance.now() - began);
       began = performance.now();
     }
   } catch {
@@ -83,6 +108,7 @@ export class Search {
   #withBadNews: SeedTest | undefined;
   /** The number of undecided tests that showed only known problems. */
   #acknowledged = 0;
+  #counts = NO_COUNTS;
   #longestMs = 0;
   #lastMs = 0;
   #seconds = 0;
@@ -121,6 +147,7 @@ export class Search {
       this.#lastMs = tookMs;
       for (const found of signatures) this.#signatures.set(found, (this.#signatures.get(found) ?? 0) + 1);
       this.#verdicts[verdict]++;
+      this.#counts = withTrial(this.#counts, tried);
       if (verdict === 'undecided' && tried.isKnown) this.#acknowledged++;
       this.#seconds += result?.metrics.seconds ?? 0;
       this.#elections += elections;
@@ -160,6 +187,11 @@ export class Search {
     return this.#lastMs;
   }
 
+  /** Whether a test without a violation saw bad news, and is therefore the {@link representative}. */
+  get hasBadNews(): boolean {
+    return this.#withBadNews !== undefined;
+  }
+
   /** The number of tests that either passed or showed a violation. */
   get decided(): number {
     return this.#verdicts.pass + this.#verdicts.violation;
@@ -178,6 +210,7 @@ export class Search {
       states: this.#states.size,
       seeds: this.#seeds.ranges,
       signatures: Object.fromEntries(this.#signatures),
+      counts: this.#counts,
     };
   }
 }

@@ -58,6 +58,8 @@ export const Searched = record({
   seeds: list(record({ first: number, count: number })),
   /** Maps the signature of each kind of violation to the number of tests that showed it. */
   signatures: v.record(string, number),
+  /** The same tests, counted as those of a swarm are. That tells known problems from others. */
+  counts: v.optional(SwarmCounts),
 });
 export type Searched = TypeOf<typeof Searched>;
 
