@@ -340,6 +340,7 @@ function recordedCheck({
         ...found,
         valid: 'unknown',
         reason: String(reason),
+        ...(isSuspicious && { reasonKind: 'malformed operation' }),
         ...((isSuspicious || SUSPICIOUS.has(what)) && { isSuspicious: true }),
       };
 }

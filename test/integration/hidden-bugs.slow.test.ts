@@ -36,6 +36,18 @@ test.each<readonly [string, string, Known, string]>([
   expect(await withBugs(`${bug},${other}`)).toMatch(/Not known \(no verdict\/linearizable\)[^]*"garbage"/);
 });
 
+test('a known failure to recover does not hide an event that the specification lacks', async () => {
+  using folder = scratch();
+  const known = [{ signature: '*/recovery/no recovery' }];
+  const { stdout } = await run(
+    folder.path,
+    ['test', ...KILLS.split(' ')],
+    'no-recovery,unknown-event',
+    known,
+  );
+  expect(stdout).toMatch(/Not known \(no verdict\/specification Events\)/);
+});
+
 const ASSERTION = '*/errors of the system/forbidden error';
 const EVENTS = '*/specification Events';
 
@@ -48,6 +60,16 @@ test.each<readonly [string, Known, RegExp]>([
 ])('each violation of the bug %s is compared with %j on its own', async (bug, known, says) => {
   using folder = scratch();
   expect((await run(folder.path, ['test', ...KILLS.split(' ')], bug, [known])).stdout).toMatch(says);
+});
+
+test('a known problem does not clear an unfixed bug with the same signature', { timeout: LONG }, async () => {
+  using folder = scratch();
+  const known = [{ signature: ASSERTION, when: { message: ['failed: 17'] } }];
+  for (const seed of ['1', '2']) {
+    const words = ['nightly', `${SYSTEM} --nemesis kill:one --time 3s`, '--shrink', '0', '--seed', seed];
+    const { code, stdout } = await run(folder.path, words, 'asserts', known);
+    expect([code, stdout]).toEqual([1, expect.stringContaining('failed: 42')]);
+  }
 });
 
 test('a swarm goes on after a test that is known not to start', { timeout: LONG }, async () => {

@@ -32,7 +32,7 @@ export function checkTrace<State>(
   const misspelt = events.find(({ action }) => !Object.hasOwn(actions, action));
   if (misspelt) {
     const reason = `${misspelt.node} recorded the action ${misspelt.action}, but the specification has only ${joinNames(Object.keys(actions))}`;
-    return verdictFrom(checker, { reason, isSuspicious: true });
+    return verdictFrom(checker, { reason, reasonKind: 'unsupported operation', isSuspicious: true });
   }
   const budget = new Budget(contextOf(options));
   const byKey = Map.groupBy(inOrderOfTime(events), ({ event }) => event.key);

@@ -124,3 +124,9 @@ test('a signature does not depend on the seed, and tells violations with faults 
   expect(signaturesOf({ ...plan, faults: [] }, result)[0]).toContain('/register without faults/');
   expect(signaturesOf(plan, samples.pass().result)).toEqual([]);
 });
+
+test('a required entry is not satisfied by another known problem with the same signature', () => {
+  const rare = { ...entry, reason: 'after a kill', when: { after: ['kill'] }, required: true };
+  const statesOf = (known: readonly KnownEntry[]) => campaign('l', known).known.map(({ state }) => state);
+  expect([statesOf([entry, rare]), statesOf([rare])]).toEqual([['shown', 'missed'], ['shown']]);
+});

@@ -34,6 +34,15 @@ export const allSignaturesOf = ({ signatures = [], symptoms = [] }: TrendLine): 
   ...symptoms.map(({ name }) => name).filter((name) => !isViolation(name)),
 ];
 
+/** Returns whether a run has a symptom with an entry's signature that is not known as some other problem. */
+const shows = (line: TrendLine, entry: KnownEntry): boolean =>
+  allSignaturesOf(line).some((found) => {
+    const symptoms = line.symptoms?.filter(({ name }) => name === found) ?? [];
+    const isOther =
+      symptoms.length > 0 && symptoms.every(({ known }) => known && known.reason !== entry.reason);
+    return covers(entry, found) && !(entry.when && isOther);
+  });
+
 /** Returns the state of each known violation after the nightly run with the given plan. */
 export function knownStatus(
   { known, night, shard }: NightPlan,
@@ -42,7 +51,7 @@ export function knownStatus(
 ): KnownStatus[] {
   const tonight = new Set(lines.flatMap((line) => (line.night === night ? [line.test] : [])));
   return known.map((entry): KnownStatus => {
-    const shown = lines.filter((line) => allSignaturesOf(line).some((found) => covers(entry, found)));
+    const shown = lines.filter((line) => shows(line, entry));
     if (shown.some((line) => line.night === night))
       return { entry, state: hasExpired(entry, night) ? 'expired' : 'shown' };
     // Do not report a required violation as missed on the basis of one shard, because the test that shows it may belong
@@ -57,6 +66,8 @@ export function knownStatus(
     if (covered.length === 0) return { entry, state: 'not run' };
     const open = covered.flatMap((state) => state.open.filter(({ last }) => tonight.has(last.test)));
     if (open.length > 0) return { entry, state: 'absent', absence: hardestOf(open) };
+    // What has been fixed may be another bug with the same signature, if the known one has appeared since.
+    if (!covered.some(({ last }) => last.night === shown.at(-1)?.night)) return { entry, state: 'absent' };
     return { entry, state: 'fixed', absence: hardestOf(covered.flatMap(({ fixed }) => fixed ?? [])) };
   });
 }

@@ -101,6 +101,26 @@ test.each([
   expect(headlineOf(campaignOf(linesOf(nights))).text).toMatch(headline);
 });
 
+test('only the test of a swarm that showed a violation counts as its repetition', () => {
+  const withRepetition = (derivedSeed: number): string =>
+    kinds(linesOf(['A1', 'p1 p10-19']).map((line, i) => ({ ...line, derivedSeed: [7, derivedSeed][i] })));
+  expect([withRepetition(8), withRepetition(7)]).toEqual(['A new 0-0', 'A fixed 1-10']);
+});
+
+test.each([
+  ['listed since', 'A2', [], 'known'],
+  ['listed before, and did not match', 'A2', ['slow disks'], 'not seen'],
+  ['widened, and now matches the same seed', 'A1', ['slow disks'], 'known'],
+])('an unfixed violation is followed by a known problem that was %s', (_, run, unlike, change) => {
+  const [first, second] = linesOf(['A1', run]) as [TrendLine, TrendLine];
+  const known = { reason: 'slow disks', source: 'system' } as const;
+  const lines = [
+    { ...first, symptoms: [{ name: 'A' }], unlike },
+    { ...second, symptoms: [{ name: 'A', known }] },
+  ];
+  expect(campaignOf(lines).tests[0]?.change?.kind).toBe(change);
+});
+
 test('the run with the new signature is shown, not an earlier one with an old signature', () => {
   expect(campaignOf(linesOf(['A1', 'A2 B3'])).tests[0]?.nights[1]?.worst.signatures).toEqual(['B']);
 });

@@ -7,7 +7,7 @@ import { argumentsOf } from '../../support/shell-words.ts';
 import { ranLast, type Campaign, type Night, type CampaignTest } from '../campaign/campaign.ts';
 import { isUnmet } from '../campaign/known-violations.ts';
 import { reproduceOf } from '../../report/trend/regression.ts';
-import { noteOf, sentenceOf } from './sentences.ts';
+import { noteOf, sentenceOf, signaturesIn } from './sentences.ts';
 
 /**
  * Converts the latest nightly run into JUnit test cases, with one case per test regardless of its number of seeds.
@@ -43,8 +43,9 @@ function notRun(test: string, { tests }: Campaign): TestCase {
 }
 
 async function caseOf(results: string, test: CampaignTest, campaign: Campaign): Promise<TestCase> {
-  const { worst, outcome, runs } = test.nights.at(-1) as Night;
-  const { signatures = [], replays } = worst;
+  const night = test.nights.at(-1) as Night;
+  const { worst, outcome, runs } = night;
+  const [signatures, { replays }] = [signaturesIn(night), worst];
   const sentence = sentenceOf(test, campaign);
   const common = {
     system: systemName(worst.system),

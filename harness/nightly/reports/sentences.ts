@@ -62,6 +62,11 @@ export function describeUnmet(night: Pick<Night, 'runs'>): readonly string[] {
       ];
 }
 
+/** Returns the signatures of all violations in a night's runs, beginning with those of the worst run. */
+export const signaturesIn = ({ worst, runs }: Night): readonly string[] => [
+  ...new Set([worst, ...runs].flatMap(({ signatures = [] }) => signatures)),
+];
+
 /** Returns the runs of a night that first showed a violation that is not known, beginning with the worst run. */
 export function distinctViolations({
   worst,

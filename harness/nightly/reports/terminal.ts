@@ -10,8 +10,10 @@ import {
   distinctViolations,
   noteOf,
   shortName,
+  signaturesIn,
   unmetAssertions,
 } from './sentences.ts';
+import { swarmCountsOf } from './labels.ts';
 import { EXPECTED, headlineOf } from '../overview/summary.ts';
 import { displayPath, shellPath } from '../../support/source-location.ts';
 import { command, localCommand } from '../../support/hints.ts';
@@ -54,8 +56,9 @@ export function nightInTerminal({ campaign, results }: NightResult): string {
 /** Returns the result of a nightly run for `--json`, with the worst run of each test. */
 export function nightAsJson({ campaign, exitCode, night }: NightResult): object {
   const runs = ranLast(campaign).map((test) => {
-    const { worst, outcome, searched } = test.nights.at(-1) as Night;
-    const { run, verdict, sentence, signatures, replays, seed } = worst;
+    const tonight = test.nights.at(-1) as Night;
+    const { worst, outcome, searched } = tonight;
+    const { run, verdict, sentence, replays, seed } = worst;
     return {
       test: test.test,
       seed,
@@ -63,10 +66,11 @@ export function nightAsJson({ campaign, exitCode, night }: NightResult): object 
       verdict,
       outcome,
       sentence,
-      signatures,
+      signatures: worst.signatures && signaturesIn(tonight),
       replays,
       searched,
-      unmetAssertions: unmetAssertions(test.nights.at(-1) as Night),
+      swarm: swarmCountsOf(tonight.runs),
+      unmetAssertions: unmetAssertions(tonight),
       absence: test.absence && {
         isFixed: test.change?.kind === 'fixed',
         toFind: test.absence.toFind,

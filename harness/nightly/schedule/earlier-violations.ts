@@ -2,7 +2,7 @@ import type { Symptom } from '../../record/result.ts';
 import type { Absence } from '../../report/trend/absence.ts';
 import { SeedSet } from '../../report/trend/seed-set.ts';
 import type { SignatureState } from '../../report/trend/signature-states.ts';
-import type { TrendLine } from '../../report/trend/trend.ts';
+import { isSameRun, showsAgain, type TrendLine } from '../../report/trend/trend.ts';
 
 /**
  * Tracks the violations that were still unfixed when a nightly run began, and whether each has reappeared since then.
@@ -31,7 +31,8 @@ export class EarlierViolations {
 
   /** Returns true if the violation with this signature has not appeared in this nightly run so far. */
   isAbsent(signature: string): boolean {
-    return !this.#tonight.some(({ signatures }) => signatures?.includes(signature));
+    const last = this.#states.find((state) => state.signature === signature && state.kind !== 'fixed')?.last;
+    return !this.#tonight.some((line) => showsAgain(line, signature, last));
   }
 
   /** Returns whether a run of a test in this nightly run has shown a symptom as the same known problem. */
@@ -57,9 +58,9 @@ export class EarlierViolations {
     ];
   }
 
-  /** Returns how many times this nightly run has run a test with the given seed. */
-  runsOf(test: string, seed: number): number {
-    return this.#tonight.filter((line) => line.test === test && line.seed === seed).length;
+  /** Returns how many times this nightly run has repeated an earlier run. */
+  repetitionsOf(earlier: TrendLine): number {
+    return this.#tonight.filter((line) => isSameRun(line, earlier)).length;
   }
 
   /**

@@ -11,7 +11,7 @@ import { EarlierViolations } from './earlier-violations.ts';
 import type { Campaign } from '../campaign/campaign.ts';
 import { regressionOf } from '../../report/trend/regression.ts';
 import { signaturesOf, standingOf } from '../../record/signature.ts';
-import { trendLine, type Replays, type TrendLine } from '../../report/trend/trend.ts';
+import { isSameRun, trendLine, type Replays, type TrendLine } from '../../report/trend/trend.ts';
 import { renderRun } from '../../report/report.ts';
 import { readVerdict } from '../../report/run-files.ts';
 import { divideSwarm, testOfSwarm } from '../../plan/swarm/divide.ts';
@@ -444,12 +444,16 @@ export class NightRun {
       // For a swarm, rerun only the test that found the violation.
       const options = testOfSwarm({ ...test.options, seed }, derivedSeed);
       const isAbsent = (): boolean =>
-        this.#earlier.absentFrom(test.test).some((one) => one.last.seed === seed);
-      while (isAbsent() && this.#earlier.runsOf(test.test, seed) < (isExact(test) ? 1 : REPLAYS)) {
+        this.#earlier.absentFrom(test.test).some((one) => isSameRun(one.last, last));
+      for (
+        let runs = this.#earlier.repetitionsOf(last);
+        isAbsent() && runs < (isExact(test) ? 1 : REPLAYS);
+        runs++
+      ) {
         const expectedMs = this.#runMs(test) ?? 0;
         if (this.#stop.aborted || this.#remainingMs < expectedMs) return;
         const line = await this.#runJob({ kind: 'repetition', test, seed, options });
-        if (line === undefined || line.verdict === 'could-not-run') return;
+        if (line === undefined || standingOf(line) === 'could-not-run') return;
       }
     }
   }
@@ -462,7 +466,7 @@ export class NightRun {
     const { record, interrupted, print } = this.#request;
     const canRun = (): boolean =>
       !interrupted.stop.aborted &&
-      (this.#last.get(test.test)?.verdict ?? 'could-not-run') !== 'could-not-run';
+      standingOf(this.#last.get(test.test) ?? { verdict: 'could-not-run' }) !== 'could-not-run';
     if (canRun()) await this.#repeatEarlierSeeds(test);
     if (this.#earlier.absentFrom(test.test).length === 0) return;
     const { states } = await record.campaign();
@@ -599,7 +603,8 @@ export class NightRun {
     const start = performance.now();
     const selected = await this.#select(job);
     if (!isRerun(job) && this.#stop.aborted) {
-      if (selected?.verdict !== 'violation' || !budget.spent.aborted) return undefined;
+      if (!selected || selected.verdict !== 'violation' || selected.isKnown || !budget.spent.aborted)
+        return undefined;
       const command = localCommand(withSeed(test.test, seed));
       return this.#withoutRun(
         job,
@@ -692,7 +697,7 @@ export class NightRun {
     const { plan, result } = job.tried;
     if (plan === undefined || result === undefined) return this.#withoutRun(job, budget.tooShort, run);
     if (run !== undefined) this.#removeFolder(run);
-    if (result.verdict === 'violation')
+    if (standingOf(result) === 'violation')
       return this.#withoutRun(
         job,
         budget.unconfirmed(result.sentence, localCommand(plan.reproduce)),

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { RunVerdict } from '../../record/result.ts';
+import * as samples from '../../report/testing/runs.ts';
 import { Search, type SeedTrial } from './search-seeds.ts';
 
 const tried = (verdict: RunVerdict, ...signatures: string[]): SeedTrial[] => [
@@ -49,6 +50,18 @@ test('the last pass stands for a search, unless more than a fifth is undecided',
   for (const seed of [1, 2, 3, 4]) search.add(seed, tried('pass'));
   search.add(5, tried('undecided'));
   expect(search.representative?.seed).toBe(4);
+  search.add(6, tried('undecided'));
+  expect(search.representative?.seed).toBe(6);
+});
+
+test('tests with known problems count with the passes', () => {
+  const search = new Search();
+  const symptoms = [{ name: 'a', known: { reason: 'It is listed.', source: 'system' } }] as const;
+  const result = { ...samples.pass().result, verdict: 'violation', symptoms } as const;
+  for (const seed of [1, 2, 3, 4])
+    search.add(seed, [{ ...(tried('violation', 'a')[0] as SeedTrial), isKnown: true, result }]);
+  search.add(5, tried('undecided'));
+  expect(search.representative).toBeUndefined();
   search.add(6, tried('undecided'));
   expect(search.representative?.seed).toBe(6);
 });

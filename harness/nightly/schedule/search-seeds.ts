@@ -164,11 +164,13 @@ export class Search {
    * undecided for an overall pass.
    */
   get representative(): SeedTest | undefined {
-    const [pass, undecided] = [this.#verdicts.pass, this.#verdicts.undecided - this.#acknowledged];
+    const { known = 0 } = this.#counts;
+    const [pass, undecided] = [this.#verdicts.pass + known, this.#verdicts.undecided - this.#acknowledged];
     const [passed, open] = [this.#lastTests.get('pass'), this.#lastTests.get('undecided')];
-    return (
-      this.#withBadNews ?? (jointVerdict(pass, undecided) === 'pass' ? (passed ?? open) : (open ?? passed))
-    );
+    if (this.#withBadNews || jointVerdict(pass, undecided) !== 'pass')
+      return this.#withBadNews ?? open ?? passed;
+    // A known problem has a recorded run of its own.
+    return passed ?? (known > 0 ? undefined : open);
   }
 
   /**

@@ -1,7 +1,8 @@
 /** Decides when a violation has been absent from a test for long enough to be considered fixed. */
+import { standingOf } from '../../record/signature.ts';
 import { plural } from '../format.ts';
 import { SeedSet, sizeOf, type SeedRange } from './seed-set.ts';
-import type { TrendLine } from './trend.ts';
+import { isSameRun, knownAs, showsAgain, type TrendLine } from './trend.ts';
 
 /**
  * If it took n runs on average to find a violation, it must be absent from at least `FACTOR` × n runs before it counts
@@ -110,11 +111,12 @@ export class Tally {
   /** Adds the test's results from one more night to the tally. Nights must be added in chronological order. */
   add(runs: readonly TrendLine[]): void {
     const { tests, shown } = this.#count(runs);
-    const last = runs.findLast((line) => this.#shows(line));
+    const showing = runs.filter((line) => this.#shows(line));
+    const last = showing.findLast((line) => !knownAs(line, this.#signature)) ?? showing.at(-1);
     this.#isSimulated ||= runs.some(({ simulatedTests }) => simulatedTests !== undefined);
     if (last === undefined) {
       this.#fresh += tests;
-      this.#isSeedRepeated ||= runs.some((line) => line.seed === this.#last.seed && hasVerdict(line, runs));
+      this.#isSeedRepeated ||= runs.some((line) => repeats(line, this.#last) && hasVerdict(line, runs));
       return;
     }
     // The violation has appeared again. Count the tests that missed it in the meantime as well, because they show how
@@ -136,8 +138,8 @@ export class Tally {
     };
   }
 
-  #shows({ signatures }: TrendLine): boolean {
-    return signatures?.includes(this.#signature) === true;
+  #shows(line: TrendLine): boolean {
+    return showsAgain(line, this.#signature, this.#last);
   }
 
   /**
@@ -157,6 +159,8 @@ export class Tally {
     }
     for (const line of runs) {
       if (line.verdict === 'could-not-run') continue;
+      // Such a run may be one test of a swarm, whose other tests have the same seed and do count.
+      if (line.verdict === 'undecided' && standingOf(line) === 'known') continue;
       if (this.#used.add({ first: line.seed, count: 1 }) === 0 || line.verdict === 'undecided') continue;
       tests += line.simulatedTests ?? 1;
       if (!this.#shows(line)) continue;
@@ -169,6 +173,11 @@ export class Tally {
     return { tests, shown };
   }
 }
+
+/** Returns whether a run repeats `last`, either by itself or as part of a swarm that no violation has ended early. */
+const repeats = (line: TrendLine, last: TrendLine): boolean =>
+  isSameRun(line, last) ||
+  (line.seed === last.seed && line.swarm !== undefined && standingOf(line) !== 'violation');
 
 /**
  * Returns whether a run is conclusive enough to show that its seed no longer produces a violation. An undecided run is

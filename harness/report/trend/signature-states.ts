@@ -1,5 +1,5 @@
 import { EARLIER_NIGHTS, isFixed, Tally, type Absence } from './absence.ts';
-import { knownAs, type TrendLine } from './trend.ts';
+import { knownAs, showsAgain, type TrendLine } from './trend.ts';
 
 /**
  * The latest status of one kind of violation, which is identified across runs by its signature. All reports and
@@ -68,7 +68,6 @@ export function signatureStates(
 type NightRuns = ReadonlyMap<string, readonly TrendLine[]>;
 
 function follow(signature: string, nights: readonly NightRuns[]): SignatureState | undefined {
-  const shows = (line: TrendLine): boolean => line.signatures?.includes(signature) === true;
   const open = new Map<string, Tally>();
   let state: Omit<SignatureState, 'signature' | 'open' | 'runs'> | undefined;
   const used: TrendLine[] = [];
@@ -76,7 +75,8 @@ function follow(signature: string, nights: readonly NightRuns[]): SignatureState
     let confirmed: Pick<SignatureState, 'line' | 'fixed'> | undefined;
     const showing: TrendLine[] = [];
     for (const [test, runs] of night) {
-      const shown = runs.filter(shows);
+      const last = open.get(test)?.absence.last ?? (state?.kind === 'fixed' ? undefined : state?.last);
+      const shown = runs.filter((line) => showsAgain(line, signature, last));
       showing.push(...shown);
       if (shown[0] !== undefined && !open.has(test)) {
         const before = nights.slice(0, index).filter((earlier) => earlier.has(test));

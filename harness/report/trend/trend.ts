@@ -12,6 +12,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import * as v from 'valibot';
+import { covers } from '../../known-problem.ts';
 import { SwarmCounts, type Plan } from '../../record/plan.ts';
 import { requireRegularFile } from '../../support/regular-files.ts';
 import { RunVerdict, Symptom, type Result } from '../../record/result.ts';
@@ -27,7 +28,8 @@ import {
   type TypeOf,
 } from '../../support/schema.ts';
 import { faultNamesOf, nameOfSystem } from '../format.ts';
-import { signatureOf, signaturesOf } from '../../record/signature.ts';
+import { unknownExamples } from '../known-problems.ts';
+import { signatureOf, signaturesOf, standingOf } from '../../record/signature.ts';
 import { statementOf } from '../../record/statement.ts';
 import { withSeed } from '../../support/shell-words.ts';
 import { uniqueSuffix } from '../../support/unique-suffix.ts';
@@ -114,6 +116,8 @@ export const TrendLine = record({
   sometimes: v.optional(list(record({ name: string, isMet: v.boolean() }))),
   /** What went wrong, as in `result.json`, except that each name is a complete signature. */
   symptoms: v.optional(list(Symptom)),
+  /** The reasons of the known problems that have the signature of a symptom, but other circumstances. */
+  unlike: v.optional(list(string)),
   /** If the run represents a swarm, the totals of all its tests. */
   swarm: v.optional(SwarmCounts),
   /** How many replays with the same seed reproduced a violation. */
@@ -172,6 +176,11 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
   const sometimes = (result.properties ?? [])
     .filter(({ kind }) => kind === 'sometimes')
     .map(({ name, evaluations }) => ({ name, isMet: evaluations > 0 }));
+  const unlike = (plan.known ?? [])
+    .filter(({ symptom }) =>
+      result.symptoms?.some(({ name, known }) => !known && covers({ signature: symptom }, name)),
+    )
+    .map(({ reason }) => reason);
   const seed = plan.night?.seed ?? plan.partOf?.seed ?? plan.seed;
   return {
     format: 'labrys/trend@1',
@@ -187,12 +196,17 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
     ...((plan.partOf || seed !== plan.seed) && { derivedSeed: plan.seed }),
     verdict: result.verdict,
     // Omit the caveat that follows a pass, so that lists of runs do not repeat it on every line.
-    sentence: result.verdict === 'pass' ? statementOf(result).text : result.sentence,
+    // Any other sentence may describe a known problem, so what is new comes first.
+    sentence:
+      result.verdict === 'pass'
+        ? statementOf(result).text
+        : [...unknownExamples(result), result.sentence].join(' '),
     signatures: signaturesOf(plan, result),
     symptoms: (result.symptoms ?? []).map(({ name, known }) => ({
       name: signatureOf(plan, name),
       known,
     })),
+    ...(unlike.length > 0 && { unlike: [...new Set(unlike)] }),
     swarm: plan.swarm && v.parse(SwarmCounts, plan.swarm),
     ...(sometimes.length > 0 && { sometimes }),
     ...(result.verdict === 'violation' && { reproduce: plan.reproduce }),
@@ -211,17 +225,35 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
 }
 
 /**
- * Returns true if a run found no violation and is only one of the tests in a swarm on real nodes. Such a run
+ * Returns true if a run found no violation or known problem, and is only one of the tests in a swarm on real nodes. Such a run
  * does not determine the swarm's verdict, so it is added to `trend.jsonl` only if it is chosen to represent the whole
  * swarm.
  */
 export const isPartialResult = (plan: Plan, result: Result): boolean =>
-  plan.partOf !== undefined && plan.swarm === undefined && result.verdict !== 'violation';
+  plan.partOf !== undefined &&
+  plan.swarm === undefined &&
+  result.verdict !== 'violation' &&
+  standingOf(result) !== 'known';
 
 /** Returns the known problem that a run's violation with this signature matches in all of its occurrences, if any. */
 export function knownAs({ symptoms = [] }: TrendLine, signature: string): Symptom['known'] {
   const all = symptoms.filter(({ name }) => name === signature);
   return all.every(({ known }) => known) ? all[0]?.known : undefined;
+}
+
+/** Returns whether two runs of a test had the same seed and, if the test is a swarm, were the same one of its tests. */
+export const isSameRun = (a: TrendLine, b: TrendLine): boolean =>
+  a.test === b.test && a.seed === b.seed && (a.derivedSeed ?? a.seed) === (b.derivedSeed ?? b.seed);
+
+/**
+ * Returns whether a run shows the violation with this signature that `last` showed. A known problem that was already
+ * listed then, and did not match, is a different bug, unless it matches a repetition of that very run.
+ */
+export function showsAgain(line: TrendLine, signature: string, last: TrendLine | undefined): boolean {
+  if (!line.signatures?.includes(signature)) return false;
+  const known = knownAs(line, signature);
+  if (!known || !last || knownAs(last, signature)) return true;
+  return !last.unlike?.includes(known.reason) || isSameRun(line, last);
 }
 
 export const TREND = 'trend.jsonl';

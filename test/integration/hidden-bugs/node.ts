@@ -25,7 +25,8 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> = () => (ho
     if (++reads === 2 && has('asserts')) throw new Error(`assertion failed: ${wasRestarted ? 42 : 17}`);
     if (reads === 5 && has('forbidden-events'))
       for (const action of ['A', 'B']) host.log(JSON.stringify({ action, key: action }));
-    if (reads === 10 && lot === 0 && has('rare-unknown-event')) host.log('{"action":"C"}');
+    if (reads === 10 && (has('unknown-event') || (lot === 0 && has('rare-unknown-event'))))
+      host.log('{"action":"C"}');
     if (reads === 10 && lot === 0 && has('rare-damage')) throw new Error('checksum mismatch');
     if (reads === 10 && lot % 2 === 1 && has('half-invented')) return 987_654;
     if (reads === 40 && has('garbage')) return 'garbage';

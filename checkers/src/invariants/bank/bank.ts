@@ -184,6 +184,7 @@ function check(history: History, options: BankOptions): Verdict {
     anomalies,
     reason,
     isSuspicious: unanswered > 0 || largeBalances > 0,
+    ...(largeBalances > 0 && anomalies.length === 0 && { reasonKind: 'malformed operation' }),
     disproves: ['serializable', 'snapshot isolation'],
     extents: Object.entries(effects).flatMap(([kind, effect]) =>
       extent(counts[kind as Kind], counts.reads, 'reads', effect, kind),
