@@ -98,9 +98,9 @@ test('a swarm does not forgive an event that the specification lacks', { timeout
 test('a night reports bad news from the seeds that confirm a fix', { timeout: LONG }, async () => {
   using folder = scratch();
   const words = ['nightly', `${SYSTEM} --nemesis kill --time 3s`, '--shrink', '0'];
-  expect((await run(folder.path, words, 'stale')).code).toBe(1);
-  const { code, stdout, stderr } = await run(folder.path, [...words, '--seed', '2'], 'rare-damage');
-  expect(stdout + stderr).toMatch(/✓ pass[^]*more tests[^]*checksum mismatch/);
+  expect((await run(folder.path, [...words, '--seed', '3'], 'stale')).code).toBe(1);
+  const { code, stdout, stderr } = await run(folder.path, [...words, '--seed', '4'], 'rare-damage');
+  expect(stderr).toMatch(/^[^✗]*more tests[^]*checksum mismatch/);
   expect(code).toBe(2);
 });
 
