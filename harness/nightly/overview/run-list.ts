@@ -122,8 +122,11 @@ function listed(line: TrendLine, night?: Night): Listed {
 
 function row({ line, outcome, swarm }: Listed, folders: ReadonlySet<string>): Html {
   const { glyph, tone, label } = outcomeLabels[outcome];
-  const { run, signatures = [] } = line;
-  const problems = knownProblemsIn((swarm?.runs ?? [line]).flatMap(({ symptoms = [] }) => symptoms));
+  const { run } = line;
+  // The known tests of a swarm have no rows of their own.
+  const shown = [line, ...(swarm?.runs.filter(isKnown) ?? [])];
+  const signatures = [...new Set(shown.flatMap((one) => one.signatures ?? []))];
+  const problems = knownProblemsIn(shown.flatMap(({ symptoms = [] }) => symptoms));
   const isPartlyKnown = standingOf(line) !== 'known' && knownProblemsIn(line.symptoms).length > 0;
   const hasReport = reportOf(line, folders) !== undefined;
   const cells = [
