@@ -194,6 +194,12 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
+    signature: '*/progress/a quorum stalled under clean failures',
+    reason: 'After a change of leader, a majority of the servers can fail to elect a leader for the stream.',
+    issue: 'docker/products/nats/README.md#known-problems',
+    when: { versions: ['2.9.10'], after: ['leader change'], message: ['no node was the leader'] },
+  },
+  {
     signature: STAYS_DOWN,
     reason: 'A server whose disk has been full may never follow the leader of the metadata again.',
     issue: 'docker/products/nats/README.md#known-problems',
