@@ -7,7 +7,6 @@ import { finalReadsDiffer, lostWrites } from './lost-writes.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
 import { annotationsNamed, type Annotation } from '../record/annotations.ts';
 import { quotesIn, reportOf } from '../record/node-reports-check.ts';
-import type { WorkerFailure } from './tasks.ts';
 import { masked } from '../support/secrets.ts';
 
 /**
@@ -84,6 +83,13 @@ function withIds(shown: NonNullable<Checked['shown']>, ids: Int32Array | undefin
     operations: operations.map(renumbered),
     ...(longestOrder && { longestOrder: { ...longestOrder, last } }),
   };
+}
+
+/** Says why a worker thread has no answer. */
+export interface WorkerFailure {
+  readonly failed: string;
+  /** True if the task threw an error, as opposed to running out of time or memory. */
+  readonly hasThrown?: true;
 }
 
 /** Returns the result of a checker that crashed, or that had to be stopped. */

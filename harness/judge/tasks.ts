@@ -6,7 +6,7 @@ import { workloadIn } from '../support/bound-workload.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { check, firstViolation, type CheckBudget, type Subject } from './check.ts';
 import { checkPart, type CheckedPart, type PartToCheck } from './check-part.ts';
-import type { Checked } from './checked.ts';
+import type { Checked, WorkerFailure } from './checked.ts';
 import { readHistory, type HistorySource } from './read-history.ts';
 import type { Annotation } from '../record/annotations.ts';
 
@@ -41,12 +41,6 @@ export interface Answers {
 }
 
 export type WorkerReply<Answer> = { readonly answer: Answer } | WorkerFailure;
-
-export interface WorkerFailure {
-  readonly failed: string;
-  /** True if the task threw an error, as opposed to running out of time or memory. */
-  readonly hasThrown?: true;
-}
 
 export async function perform(task: Task): Promise<Answers[Task['kind']]> {
   switch (task.kind) {

@@ -99,7 +99,7 @@ test('a night reports bad news from the seeds that confirm a fix', { timeout: LO
   using folder = scratch();
   const words = ['nightly', `${SYSTEM} --nemesis kill --time 3s`, '--shrink', '0'];
   expect((await run(folder.path, [...words, '--seed', '3'], 'stale')).code).toBe(1);
-  const { code, stdout, stderr } = await run(folder.path, [...words, '--seed', '4'], 'rare-damage');
+  const { code, stderr } = await run(folder.path, [...words, '--seed', '4'], 'rare-damage');
   expect(stderr).toMatch(/^[^✗]*more tests[^]*checksum mismatch/);
   expect(code).toBe(2);
 });
