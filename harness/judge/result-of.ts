@@ -222,8 +222,8 @@ export const hasOwnWorkload = ({ workload }: Plan): boolean =>
   workload.inSystem === true || /[/\\.]/.test(workload.name);
 
 /**
- * Returns the checks that have no result, for all or part of the history, because something went wrong, and not merely because the run tested too
- * little. Labrys cannot tell why a user's checker has no result, so it assumes the worse reason.
+ * Returns the checks that have no result, for all or part of the history, because something went wrong, and not merely
+ * because the run tested too little. Labrys cannot tell why a user's checker has no result, so it assumes the worse reason.
  */
 function suspiciousChecks(plan: Plan, checks: readonly Verdict[]): Verdict[] {
   return [...new Set([...checks, ...leaves(checks)])].filter(

@@ -2,13 +2,14 @@ import { escapeControls } from 'knossos-js/results';
 import { NO_VERDICT } from '../known-problem.ts';
 import { kindOfError } from '../support/error-kinds.ts';
 import type { Result, RunVerdict } from '../record/result.ts';
-import type { ProblemDescription, SwarmTotals } from '../record/plan.ts';
+import type { ProblemDescription, SwarmCounts, SwarmTotals } from '../record/plan.ts';
 import { knownProblemsIn, standingOf } from '../record/signature.ts';
 import { recordedFaults } from '../record/recorded-faults.ts';
 import type { Run } from './run-test.ts';
 import { annotationsNamed, type Annotation } from '../record/annotations.ts';
 
-export const NO_TESTS: SwarmTotals = { tests: 0, undecided: 0, operations: 0, ok: 0, faults: {} };
+export const NO_COUNTS: SwarmCounts = { tests: 0, undecided: 0, operations: 0 };
+export const NO_TESTS: SwarmTotals = { ...NO_COUNTS, ok: 0, faults: {} };
 
 /** The contribution of one test to the totals of its swarm. */
 export interface SwarmFigures extends Pick<
@@ -74,6 +75,22 @@ export const figuresOf = (
   ),
 });
 
+/** Returns the counts with one more test added. */
+export function withCounted(
+  counts: SwarmCounts,
+  { standing, operations }: Pick<SwarmFigures, 'standing' | 'operations'>,
+): SwarmCounts {
+  const violations = (counts.violations ?? 0) + Number(standing === 'violation');
+  const known = (counts.known ?? 0) + Number(standing === 'known');
+  return {
+    ...(violations > 0 && { violations }),
+    ...(known > 0 && { known }),
+    tests: counts.tests + 1,
+    undecided: counts.undecided + Number(hasNoVerdict(standing)),
+    operations: counts.operations + operations,
+  };
+}
+
 /** Returns the totals with one more test added. */
 export function withTest(totals: SwarmTotals, test: SwarmFigures): SwarmTotals {
   const faults = { ...Object.fromEntries(test.faultKinds.map((name) => [name, 0])), ...totals.faults };
@@ -82,14 +99,12 @@ export function withTest(totals: SwarmTotals, test: SwarmFigures): SwarmTotals {
   for (const [name, tests] of Object.entries(test.rarePaths ?? {}))
     rarePaths.set(name, (rarePaths.get(name) ?? 0) + tests);
   const { reasons: earlier = [] } = totals;
-  const { reason, standing } = test;
+  const { reason } = test;
   const isNew = reason !== undefined && !earlier.map(kindOfError).includes(kindOfError(reason));
   const reasons = (isNew ? [...earlier, reason] : earlier).slice(0, MAX_REASONS);
   const problems = new Map(totals.problems?.map((problem) => [problem.reason, problem]));
   for (const problem of test.problems)
     problems.set(problem.reason, { ...problem, tests: (problems.get(problem.reason)?.tests ?? 0) + 1 });
-  const violations = (totals.violations ?? 0) + Number(standing === 'violation');
-  const known = (totals.known ?? 0) + Number(standing === 'known');
   const progressChecks = (totals.progressChecks ?? 0) + (test.progressChecks ?? 0);
   const memberChanges = (totals.memberChanges ?? 0) + (test.memberChanges ?? 0);
   const longestStall =
@@ -100,14 +115,10 @@ export function withTest(totals: SwarmTotals, test: SwarmFigures): SwarmTotals {
     ...(progressChecks > 0 && { progressChecks }),
     ...(memberChanges > 0 && { memberChanges }),
     ...(longestStall && { longestStall }),
-    ...(violations > 0 && { violations }),
-    ...(known > 0 && { known }),
     ...(problems.size > 0 && { problems: [...problems.values()] }),
     ...(reasons.length > 0 && { reasons }),
     ...(rarePaths.size > 0 && { rarePaths: Object.fromEntries(rarePaths) }),
-    tests: totals.tests + 1,
-    undecided: totals.undecided + Number(hasNoVerdict(standing)),
-    operations: totals.operations + test.operations,
+    ...withCounted(totals, test),
     ok: totals.ok + test.ok,
     faults,
   };

@@ -66,7 +66,7 @@ export function knownStatus(
     if (covered.length === 0) return { entry, state: 'not run' };
     const open = covered.flatMap((state) => state.open.filter(({ last }) => tonight.has(last.test)));
     if (open.length > 0) return { entry, state: 'absent', absence: hardestOf(open) };
-    // What has been fixed may be another bug with the same signature, if the known one has appeared since.
+    // If the known problem has appeared since, the fix concerns another bug with the same signature.
     if (!covered.some(({ last }) => last.night === shown.at(-1)?.night)) return { entry, state: 'absent' };
     return { entry, state: 'fixed', absence: hardestOf(covered.flatMap(({ fixed }) => fixed ?? [])) };
   });

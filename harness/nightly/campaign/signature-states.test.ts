@@ -111,11 +111,11 @@ test.each([
   ['listed since', 'A2', [], 'known'],
   ['listed before, and did not match', 'A2', ['slow disks'], 'not seen'],
   ['widened, and now matches the same seed', 'A1', ['slow disks'], 'known'],
-])('an unfixed violation is followed by a known problem that was %s', (_, run, unlike, change) => {
+])('an unfixed violation is followed by a known problem that was %s', (_, run, unmatchedProblems, change) => {
   const [first, second] = linesOf(['A1', run]) as [TrendLine, TrendLine];
   const known = { reason: 'slow disks', source: 'system' } as const;
   const lines = [
-    { ...first, symptoms: [{ name: 'A' }], unlike },
+    { ...first, symptoms: [{ name: 'A' }], unmatchedProblems },
     { ...second, symptoms: [{ name: 'A', known }] },
   ];
   expect(campaignOf(lines).tests[0]?.change?.kind).toBe(change);

@@ -12,11 +12,17 @@ import { NIGHTS, RECENT_LINES } from '../keep/old-lines.ts';
 import { reproduceOf } from '../../report/trend/regression.ts';
 import { nightLabel, type TrendLine } from '../../report/trend/trend.ts';
 
+/** The totals of a swarm, and all of its recorded runs. */
+interface Swarm {
+  readonly counts: SwarmCounts;
+  readonly runs: readonly TrendLine[];
+}
+
 interface Listed {
   readonly line: TrendLine;
   readonly outcome: NightOutcome;
-  /** If the row stands for a swarm, its totals and all of its recorded runs. */
-  readonly swarm?: { readonly counts: SwarmCounts; readonly runs: readonly TrendLine[] } | undefined;
+  /** The swarm that the row stands for, if any. */
+  readonly swarm?: Swarm | undefined;
 }
 
 /** The order in which the runs of one day are listed, by outcome. */
@@ -93,14 +99,10 @@ export function runList(lines: readonly TrendLine[], campaign: Campaign, folders
  * Maps the name of each run that stands for a swarm to that swarm. If a nightly run has simulated a swarm with many
  * seeds, all of them count as one swarm.
  */
-function swarmsIn(
-  lines: readonly TrendLine[],
-  nights: readonly Night[],
-): Map<string, NonNullable<Listed['swarm']>> {
-  const swarms = new Map<string, NonNullable<Listed['swarm']>>();
-  for (const runs of Map.groupBy(lines, ({ night, test, seed }) =>
-    JSON.stringify([night, test, seed]),
-  ).values())
+function swarmsIn(lines: readonly TrendLine[], nights: readonly Night[]): Map<string, Swarm> {
+  const swarms = new Map<string, Swarm>();
+  const bySeed = Map.groupBy(lines, ({ night, test, seed }) => JSON.stringify([night, test, seed]));
+  for (const runs of bySeed.values())
     for (const { run, swarm } of runs) if (swarm) swarms.set(run, { counts: swarm, runs });
   for (const { worst, runs, searched } of nights) {
     const counts = searched && swarmCountsOf(runs);

@@ -45,7 +45,7 @@ function notRun(test: string, { tests }: Campaign): TestCase {
 async function caseOf(results: string, test: CampaignTest, campaign: Campaign): Promise<TestCase> {
   const night = test.nights.at(-1) as Night;
   const { worst, outcome, runs } = night;
-  const [signatures, { replays }] = [signaturesIn(night), worst];
+  const { replays } = worst;
   const sentence = sentenceOf(test, campaign);
   const common = {
     system: systemName(worst.system),
@@ -59,7 +59,7 @@ async function caseOf(results: string, test: CampaignTest, campaign: Campaign): 
       reproduce: reproduceOf(worst),
       commit: worst.commit,
       version: worst.version,
-      signature: signatures.join('; ') || undefined,
+      signature: signaturesIn(night).join('; ') || undefined,
       replays: replays && `${replays.violations} of ${replays.of}`,
     },
     ...(existsSync(join(results, worst.run)) && {

@@ -20,6 +20,7 @@ import { isSwarm } from '../../plan/parse.ts';
 import type { TestOptions } from '../../plan/test-options.ts';
 import type { Scheduler } from '../../run/scheduler.ts';
 import { HEAVY_PROCESSORS } from '../../run/side-by-side.ts';
+import { NO_COUNTS } from '../../run/swarm-totals.ts';
 import { selectTest } from '../../run/test-system.ts';
 import type { Selected, Trial } from '../../run/try-one.ts';
 import { ThreadPolicy } from '../../run/thread-policy.ts';
@@ -38,7 +39,7 @@ import {
   type NightBudget,
   type SeedCost,
 } from './budget.ts';
-import { asSeedTrial, NO_COUNTS, Search, triedTests, withTrial, type SeedTrial } from './search-seeds.ts';
+import { asSeedTrial, Search, triedTests, withTrial, type SeedTrial } from './search-seeds.ts';
 import type { NightRecord } from '../campaign/night-record.ts';
 import { runInTerminal } from '../reports/terminal.ts';
 import { withSeed } from '../../support/shell-words.ts';

@@ -5,6 +5,7 @@ import { SeedSet } from '../../report/trend/seed-set.ts';
 import { signatureOf, signaturesOf, standingOf } from '../../record/signature.ts';
 import type { Searched } from '../../report/trend/trend.ts';
 import { searchSwarm, type SearchOptions } from '../../run/search.ts';
+import { NO_COUNTS, withCounted } from '../../run/swarm-totals.ts';
 import type { Trial as TrialRun } from '../../run/try-one.ts';
 import type { NightTest } from './read-tests.ts';
 
@@ -32,19 +33,12 @@ export function asSeedTrial(test: string, tried: TrialRun, tookMs: number): Seed
   return { ...tried, signatures: signaturesOf(plan, tried.result), known, tookMs };
 }
 
-export const NO_COUNTS: SwarmCounts = { tests: 0, undecided: 0, operations: 0 };
-
-/** Returns the counts with one more test added. */
-export function withTrial(counts: SwarmCounts, { verdict, result }: SeedTrial): SwarmCounts {
-  const standing = standingOf(result ?? { verdict });
-  return {
-    tests: counts.tests + 1,
-    undecided: counts.undecided + Number(standing === 'undecided' || standing === 'could-not-run'),
-    violations: (counts.violations ?? 0) + Number(standing === 'violation'),
-    known: (counts.known ?? 0) + Number(standing === 'known'),
-    operations: counts.operations + (result?.metrics.operations ?? 0),
-  };
-}
+/** Returns the counts with one more trial added. */
+export const withTrial = (counts: SwarmCounts, { verdict, result }: SeedTrial): SwarmCounts =>
+  withCounted(counts, {
+    standing: standingOf(result ?? { verdict }),
+    operations: result?.metrics.operations ?? 0,
+  });
 
 const FAILED = { verdict: 'could-not-run', signatures: [], elections: 0, faults: [], states: [] } as const;
 
@@ -167,8 +161,8 @@ export class Search {
     const { known = 0 } = this.#counts;
     const [pass, undecided] = [this.#verdicts.pass + known, this.#verdicts.undecided - this.#acknowledged];
     const [passed, open] = [this.#lastTests.get('pass'), this.#lastTests.get('undecided')];
-    if (this.#withBadNews || jointVerdict(pass, undecided) !== 'pass')
-      return this.#withBadNews ?? open ?? passed;
+    if (this.#withBadNews) return this.#withBadNews;
+    if (jointVerdict(pass, undecided) !== 'pass') return open ?? passed;
     // A known problem has a recorded run of its own.
     return passed ?? (known > 0 ? undefined : open);
   }

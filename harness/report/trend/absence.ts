@@ -159,7 +159,7 @@ export class Tally {
     }
     for (const line of runs) {
       if (line.verdict === 'could-not-run') continue;
-      // Such a run may be one test of a swarm, whose other tests have the same seed and do count.
+      // This run may be one test of a swarm. Its seed must stay unused, so that the swarm's other tests count.
       if (line.verdict === 'undecided' && standingOf(line) === 'known') continue;
       if (this.#used.add({ first: line.seed, count: 1 }) === 0 || line.verdict === 'undecided') continue;
       tests += line.simulatedTests ?? 1;

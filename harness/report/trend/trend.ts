@@ -60,7 +60,7 @@ export const Searched = record({
   seeds: list(record({ first: number, count: number })),
   /** Maps the signature of each kind of violation to the number of tests that showed it. */
   signatures: v.record(string, number),
-  /** The same tests, counted as those of a swarm are. That tells known problems from others. */
+  /** The totals of the same tests. Unlike the fields above, they count tests with known problems separately. */
   counts: v.optional(SwarmCounts),
 });
 export type Searched = TypeOf<typeof Searched>;
@@ -116,8 +116,8 @@ export const TrendLine = record({
   sometimes: v.optional(list(record({ name: string, isMet: v.boolean() }))),
   /** What went wrong, as in `result.json`, except that each name is a complete signature. */
   symptoms: v.optional(list(Symptom)),
-  /** The reasons of the known problems that have the signature of a symptom, but other circumstances. */
-  unlike: v.optional(list(string)),
+  /** The reasons of the known problems whose signature covers an unknown symptom, but whose conditions did not hold. */
+  unmatchedProblems: v.optional(list(string)),
   /** If the run represents a swarm, the totals of all its tests. */
   swarm: v.optional(SwarmCounts),
   /** How many replays with the same seed reproduced a violation. */
@@ -176,7 +176,7 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
   const sometimes = (result.properties ?? [])
     .filter(({ kind }) => kind === 'sometimes')
     .map(({ name, evaluations }) => ({ name, isMet: evaluations > 0 }));
-  const unlike = (plan.known ?? [])
+  const unmatchedProblems = (plan.known ?? [])
     .filter(({ symptom }) =>
       result.symptoms?.some(({ name, known }) => !known && covers({ signature: symptom }, name)),
     )
@@ -196,7 +196,7 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
     ...((plan.partOf || seed !== plan.seed) && { derivedSeed: plan.seed }),
     verdict: result.verdict,
     // Omit the caveat that follows a pass, so that lists of runs do not repeat it on every line.
-    // Any other sentence may describe a known problem, so what is new comes first.
+    // Any other sentence may describe a known problem, so the unknown symptoms come first.
     sentence:
       result.verdict === 'pass'
         ? statementOf(result).text
@@ -206,7 +206,7 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
       name: signatureOf(plan, name),
       known,
     })),
-    ...(unlike.length > 0 && { unlike: [...new Set(unlike)] }),
+    ...(unmatchedProblems.length > 0 && { unmatchedProblems: [...new Set(unmatchedProblems)] }),
     swarm: plan.swarm && v.parse(SwarmCounts, plan.swarm),
     ...(sometimes.length > 0 && { sometimes }),
     ...(result.verdict === 'violation' && { reproduce: plan.reproduce }),
@@ -225,9 +225,9 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
 }
 
 /**
- * Returns true if a run found no violation or known problem, and is only one of the tests in a swarm on real nodes. Such a run
- * does not determine the swarm's verdict, so it is added to `trend.jsonl` only if it is chosen to represent the whole
- * swarm.
+ * Returns true if a run found no violation or known problem, and is only one of the tests in a swarm on real nodes.
+ * Such a run does not determine the swarm's verdict, so it is added to `trend.jsonl` only if it is chosen to represent the
+ * whole swarm.
  */
 export const isPartialResult = (plan: Plan, result: Result): boolean =>
   plan.partOf !== undefined &&
@@ -253,7 +253,7 @@ export function showsAgain(line: TrendLine, signature: string, last: TrendLine |
   if (!line.signatures?.includes(signature)) return false;
   const known = knownAs(line, signature);
   if (!known || !last || knownAs(last, signature)) return true;
-  return !last.unlike?.includes(known.reason) || isSameRun(line, last);
+  return !last.unmatchedProblems?.includes(known.reason) || isSameRun(line, last);
 }
 
 export const TREND = 'trend.jsonl';
