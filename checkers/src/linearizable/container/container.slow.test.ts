@@ -5,7 +5,7 @@ import { containerHistory } from '../../testing/container-history.ts';
 import type { History, HistoryEvent, Operation, Operations } from '../../history.ts';
 import type { KnownModel } from '../../model.ts';
 import { priorityQueue, queue, stack } from '../models/index.ts';
-import { anyHistory } from '../../history/table.ts';
+import { anyHistory, select } from '../../history/table.ts';
 import { tabulate } from '../../history/tabulate.ts';
 import { linearizable } from '../linearizable.ts';
 import { linearize } from '../reference.ts';
@@ -98,6 +98,27 @@ test.each(named)('histories of a correct %s are valid, with a correct proof', as
       expect(verify(verdict, history, model)).toBeUndefined();
     }),
     { numRuns: runs(250) },
+  );
+});
+
+test('a stack that has lost two pops, and has others with an unknown outcome, is decided without a search', () => {
+  fc.assert(
+    fc.property(fc.nat(), (seed) => {
+      const load = { seed, operations: 16, clients: 3 + (seed % 4), takes: 0.5, crashed: 0.15 };
+      const whole: Recorded = containerHistory({ kind: 'stack', ...load });
+      const pops = [...whole].filter(({ f, outcome }) => f === 'pop' && outcome === 'ok');
+      const lost = [seed, seed >> 3].map((pick) => pops[pick % pops.length]?.id);
+      const history = select(
+        whole,
+        [...whole.call.keys()].filter((id) => !lost.includes(id)),
+      );
+      const model = stack as unknown as Container;
+      const order = linearize(model, [...history], 100_000);
+      fc.pre(order !== undefined);
+      expect(judgeContainer(history, model.container!).valid).toBe(order !== false);
+    }),
+    // About one history in a thousand cannot be decided without distinguishing cases. These seeds give such histories.
+    { numRuns: runs(500), examples: [[1388], [1526], [2521], [4289], [7419], [7720]] },
   );
 });
 

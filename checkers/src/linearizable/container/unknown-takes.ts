@@ -22,6 +22,9 @@ export interface Attempt {
   deadlines(): Deadlines;
 }
 
+/** Checks a history. `open` marks the elements whose takes are only assumed, and may be required to happen earlier. */
+type Attempter = (elements: Elements, open?: Uint8Array) => Attempt;
+
 /**
  * A group of container operations. It consists of the insertions and removals of `elements`, plus the removals in
  * `rows`, which found the container empty.
@@ -46,6 +49,9 @@ export interface Deadlines {
  */
 const ATTEMPTS_MAX = 40;
 
+/** Limits the number of cases that are distinguished, multiplied by the number of operations in the history. */
+const CASE_OPERATIONS_MAX = 200_000;
+
 /**
  * The maximum number of violations that are examined for each assumption about which operation removed which element.
  */
@@ -64,12 +70,37 @@ const VIOLATIONS_MAX = 100;
  * - Otherwise the earliest takes are assigned to the earliest deadlines. If the result is legal, so is the history. If
  *   not, the conflicting elements get earlier deadlines and the assignment is repeated, up to 40 times.
  *
- * If this yields no answer, another algorithm must decide.
+ * If this yields no answer, the function tries each element that the earliest of these takes may have removed, and
+ * bounds each case in the same way. If there are too many cases, another algorithm must decide.
  */
-export function judgeWithUnknownTakes(
-  elements: Elements,
-  attempt: (elements: Elements, open?: Uint8Array) => Attempt,
-): Judgement {
+export function judgeWithUnknownTakes(elements: Elements, attempt: Attempter): Judgement {
+  const { history } = elements;
+  let casesLeft = CASE_OPERATIONS_MAX / history.length;
+  const decide = (assumed: Elements): Judgement => {
+    const bounded = judgeByBounds(assumed, attempt);
+    if (bounded.valid !== 'inapplicable') return bounded;
+    for (const one of casesOfFirstTake(assumed)) {
+      if (--casesLeft < 0) return bounded;
+      const judged = decide(one);
+      if (judged.valid === true) return judged;
+      if (judged.valid !== false) return bounded;
+    }
+    return illegal(() => history.call.keys());
+  };
+  return decide(elements);
+}
+
+/** Yields the history under each assumption about the earliest take with an unknown outcome, including no effect. */
+function* casesOfFirstTake(elements: Elements): Generator<Elements> {
+  const [row] = elements.unknownTakes;
+  const others = { ...elements, unknownTakes: elements.unknownTakes.subarray(1) };
+  for (const [element, take] of elements.take.entries())
+    if (take === NONE) yield withTakes(others, [{ element, row }]);
+  yield others;
+}
+
+/** Applies the three steps that {@link judgeWithUnknownTakes} lists, without distinguishing cases. */
+function judgeByBounds(elements: Elements, attempt: Attempter): Judgement {
   const { unknownTakes, take, at } = elements;
   const remaining = Array.from(take.keys()).filter((e) => take[e] === NONE);
   const first = unknownTakes[0];
