@@ -20,11 +20,14 @@ import { assertNoAccusation } from './testing/unexpected-forms.ts';
 const folder = mkdtempSync(join(tmpdir(), 'knossos-js-answers-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
+/** A random history may be too hard to decide. Such a check must end as undecided long before the test times out. */
+const LIMIT = { seconds: 3 };
+
 async function judge(text: string, model?: string): Promise<string> {
   const file = join(folder, 'history');
   writeFileSync(file, text);
   try {
-    return (await checkFile(file, parseOptions({ model }))).report.verdict;
+    return (await checkFile(file, { ...parseOptions({ model }), ...LIMIT })).report.verdict;
   } catch (error) {
     if (error instanceof MalformedHistory) return 'refused';
     throw error;
@@ -86,7 +89,7 @@ test.each(cases)(
           expect(await judge(withShape([answers[which % answers.length]]), model)).not.toBe('violation');
           expect(await judge(withShape(answers), model)).toMatch(/refused|undecided/);
           const library = (chosen: readonly HistoryEvent[]): Promise<unknown> =>
-            check(readJsonl(withShape(chosen)).history, checker).then(
+            check(readJsonl(withShape(chosen)).history, checker, LIMIT).then(
               ({ valid }) => valid,
               () => 'unknown',
             );
