@@ -195,9 +195,15 @@ export const known: readonly KnownProblem[] = [
   },
   {
     signature: '*/progress/a quorum stalled under clean failures',
-    reason: 'After a change of leader, a majority of the servers can fail to elect a leader for the stream.',
+    reason:
+      'A server does not vote for a candidate whose log is newer but shorter, so a majority may elect no leader.',
     issue: 'docker/products/nats/README.md#known-problems',
-    when: { versions: ['2.9.10'], after: ['leader change'], message: ['no node was the leader'] },
+    when: {
+      versions: ['2.9.10'],
+      after: ['partition'],
+      during: ['leader change'],
+      message: ['no node was the leader'],
+    },
   },
   {
     signature: STAYS_DOWN,
