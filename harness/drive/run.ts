@@ -560,7 +560,8 @@ export class RunDriver {
         log({ message: 'a node that crashed did not start again', error: messageOf(error) }),
       );
     const reason = await this.#members?.disagreement(true);
-    if (reason !== undefined) recorder.annotate('checked', 'members', { details: { reason } });
+    if (reason !== undefined)
+      recorder.annotate('checked', 'members', { details: { reason, isSuspicious: true } });
   }
 
   async #restart(node: Node): Promise<void> {

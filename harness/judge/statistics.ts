@@ -326,23 +326,14 @@ function recordedViolation(annotation: AnnotationNamed<'violation'>): RecordedVi
   return { check, kind, ...explained(sentence) };
 }
 
-/** The checks during a run that have no result only if the system did not settle after the faults. */
-const SUSPICIOUS = new Set(['recovery', 'growth', 'members', 'end state', 'stored data', 'upgrade']);
-
 function recordedCheck({
   what,
-  details: { valid, reason, facts, isSuspicious } = {},
+  details: { valid, reason, facts, ...doubts } = {},
 }: AnnotationNamed<'checked'>): Verdict {
   const found = { checker: what, anomalies: [], facts: { ...facts } };
   return valid === true
     ? { ...found, valid }
-    : {
-        ...found,
-        valid: 'unknown',
-        reason: String(reason),
-        ...(isSuspicious && { reasonKind: 'malformed operation' }),
-        ...((isSuspicious || SUSPICIOUS.has(what)) && { isSuspicious: true }),
-      };
+    : { ...found, ...doubts, valid: 'unknown', reason: String(reason) };
 }
 
 function evaluate(what: string, seen: () => boolean): Sometimes {

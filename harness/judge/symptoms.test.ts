@@ -166,7 +166,7 @@ test('a known failure to recover accounts for its consequences, but for nothing 
     99,
     'checked',
     what,
-    { details: { reason } },
+    { details: { reason, isSuspicious: true } },
   ];
   const unread = checked('stored data', 'it could not be read: stream not found');
   const unrecovered = ({ annotations = [], ...run }: Case, message = 'stream not found') =>

@@ -310,7 +310,9 @@ const anyAnnotation = v.variant('name', [
       valid: v.optional(v.union([flag, v.literal('unknown')])),
       /** The reason why the check could not reach a verdict. */
       reason: v.optional(string),
-      /** True if that is because the check could not interpret what a node had reported. */
+      /** Set if the check could not interpret what a node had reported. */
+      reasonKind: v.optional(oneOf('malformed operation', 'unsupported operation')),
+      /** True if the check has no verdict because something went wrong, and not because too little was tested. */
       isSuspicious: v.optional(flag),
       facts: v.optional(mapOf(v.union([string, figure]))),
     }),

@@ -17,7 +17,7 @@ const TOO_LONG =
   'a log is too long to be read in full; shorten the run, or raise LABRYS_MAX_LOG to at most 60MB';
 
 /** The result of a check that found no violation. */
-type Found = Pick<Verdict, 'valid' | 'reason' | 'isSuspicious' | 'facts'>;
+type Found = Pick<Verdict, 'valid' | 'reason' | 'reasonKind' | 'isSuspicious' | 'facts'>;
 
 /** Returns true if {@link checkLogs} needs the nodes' output. */
 export const needsLogs = (prepared: PreparedTest): boolean =>
@@ -50,7 +50,8 @@ export async function checkLogs(prepared: PreparedTest, folder: string, recorder
     try {
       found = find((logs ??= await readLogLines(folder, plan.nodes)));
     } catch (error) {
-      found = { valid: 'unknown', reason: (error as Error).message, isSuspicious: true, facts: {} };
+      const reason = (error as Error).message;
+      found = { valid: 'unknown', reason, reasonKind: 'malformed operation', isSuspicious: true, facts: {} };
     }
     if (found) recorder.annotate('checked', check, { details: { ...found } });
   };
@@ -98,7 +99,11 @@ export async function checkLogs(prepared: PreparedTest, folder: string, recorder
       // If the disk is full, continue without trace.jsonl, so that a violation can still be recorded.
       if (!isDiskFullError(error)) throw error;
     }
-    const { valid, reason, isSuspicious, facts, anomalies } = judgeEvents(events, specification, plan);
+    const { valid, reason, reasonKind, isSuspicious, facts, anomalies } = judgeEvents(
+      events,
+      specification,
+      plan,
+    );
     for (const { kind, operations, explanation } of anomalies) {
       const { at, event } = logged[operations.at(-1) as number] as (typeof logged)[number];
       recorder.annotate('violation', explanation, {
@@ -106,7 +111,7 @@ export async function checkLogs(prepared: PreparedTest, folder: string, recorder
         details: { check, kind, since: Math.round(at * 1e9), isSentence: true },
       });
     }
-    return valid === false ? undefined : { valid, facts, reason, isSuspicious };
+    return valid === false ? undefined : { valid, facts, reason, reasonKind, isSuspicious };
   });
 }
 

@@ -27,7 +27,7 @@ export function checkPrintedReports(
   format: Format,
   lines: readonly RawLine[],
   recorder: Recorder,
-): Pick<Verdict, 'valid' | 'reason' | 'isSuspicious' | 'facts'> | undefined {
+): Pick<Verdict, 'valid' | 'reason' | 'reasonKind' | 'isSuspicious' | 'facts'> | undefined {
   const { printed, problem } = readReports(format, lines);
   const reports = new NodeReports();
   const record = contradictionRecorder(recorder, PRINTED_REPORTS);
@@ -58,7 +58,14 @@ export function checkPrintedReports(
     }
   }
   if (isViolated) return undefined;
-  if (problem !== undefined) return { valid: 'unknown', reason: problem, isSuspicious: true, facts };
+  if (problem !== undefined)
+    return {
+      valid: 'unknown',
+      reason: problem,
+      reasonKind: 'malformed operation',
+      isSuspicious: true,
+      facts,
+    };
   return printed.length > 0 ? { valid: true, facts } : { valid: 'unknown', reason: noReports(format), facts };
 }
 

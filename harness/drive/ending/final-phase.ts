@@ -266,7 +266,7 @@ export class FinalPhase {
   }
 
   #giveUp(reason: string): void {
-    this.#request.recorder.annotate('checked', 'end state', { details: { reason } });
+    this.#request.recorder.annotate('checked', 'end state', { details: { reason, isSuspicious: true } });
   }
 }
 

@@ -314,6 +314,6 @@ export class RecoveryCheck {
 
   /** Records a failure to recover that prevents a pass, but is not a violation. */
   #doubt(reason: string): void {
-    this.#request.recorder.annotate('checked', 'recovery', { details: { reason } });
+    this.#request.recorder.annotate('checked', 'recovery', { details: { reason, isSuspicious: true } });
   }
 }

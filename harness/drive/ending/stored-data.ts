@@ -64,7 +64,10 @@ export async function verifyStoredData(request: DriveRequest): Promise<void> {
       // The last attempt may have had too little time, so the error of the one before says more.
       if (time.now() + RETRY_MS * 1e6 >= end)
         return void recorder.annotate('checked', STORED_DATA, {
-          details: { reason: `the stored data could not be checked: ${messageOf(earlier ?? error)}` },
+          details: {
+            reason: `the stored data could not be checked: ${messageOf(earlier ?? error)}`,
+            isSuspicious: true,
+          },
         });
       earlier = error;
     }

@@ -194,7 +194,7 @@ export class ProgressCheck implements ProgressControl {
     await this.#undisturbed(async () => {
       const reason = await idleGrowth(cluster.nodes, time);
       if (reason === undefined) return;
-      recorder.annotate('checked', 'growth', { details: { reason } });
+      recorder.annotate('checked', 'growth', { details: { reason, isSuspicious: true } });
       this.#isOver = true;
     });
   }

@@ -161,7 +161,9 @@ export class AssertionRecorder {
     const reason = this.#problem;
     if (reason !== undefined)
       ignoringFullDisk(() =>
-        this.#recorder.annotate('checked', 'assertions', { details: { reason, isSuspicious: true } }),
+        this.#recorder.annotate('checked', 'assertions', {
+          details: { reason, reasonKind: 'malformed operation', isSuspicious: true },
+        }),
       );
   }
 

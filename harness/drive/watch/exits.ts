@@ -429,7 +429,7 @@ export class NodeExits implements Disposable {
       if (ruling.is === 'stop') this.#recordStop(failure, ruling.why, denialIn(excuses));
       else if (ruling.is === 'refusal') {
         const what = this.#recordStop(failure, `after starting with the ${release} version`);
-        this.#annotate('checked', 'upgrade', { details: { reason: what } });
+        this.#annotate('checked', 'upgrade', { details: { reason: what, isSuspicious: true } });
       } else if (ruling.is === 'kill')
         this.#request.log({ node, message: 'was ended by a fault', ...exitStatus });
       else if (mayBeExcused && faults.isInjecting && !isLast) this.#undecided.push(failure);
