@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { mkdir, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import type { RunVerdict } from '../record/result.ts';
 import { nightFile, type NightPlan } from './campaign/night-plan.ts';
 import { addToTrend, readTrend, trendLine } from '../report/trend/trend.ts';
@@ -18,13 +18,17 @@ const merge = async (folders: readonly string[], options: EndOptions): Promise<n
   (await mergeShards(folders, options, { warn: () => {} })).exitCode;
 
 /** Creates the results directories of four shards, each of which also has the trend line of an earlier nightly run. */
-async function fourShards(folder: string, verdictOf: (test: number) => RunVerdict | undefined) {
+async function fourShards(
+  folder: string,
+  verdictOf: (test: number) => RunVerdict | undefined,
+  hour = '02T02',
+) {
   const earlier = { ...base, run: 'earlier', night: '2026-10-01T02-00-00', test: tests[0]!.test };
   return Promise.all(
     [1, 2, 3, 4].map(async (number) => {
       const results = join(folder, `shard-${number}`);
       // Each shard starts in a different second.
-      const night = `2026-10-02T02-00-0${number}`;
+      const night = `2026-10-${hour}-00-0${number}`;
       const plan: NightPlan = {
         format: 'labrys/night@1',
         night,
@@ -115,7 +119,33 @@ test.each<readonly [first: RunVerdict, exitCode: number]>([
   const attempts = ['1', '2', 'never-began'].map((name) => join(folder.path, name));
   for (const attempt of attempts) await mkdir(attempt);
   const shards = await fourShards(attempts[0]!, (i) => (i === 0 ? first : 'pass'));
-  const [again] = await fourShards(attempts[1]!, () => 'pass');
+  const [again] = await fourShards(attempts[1]!, () => 'pass', '02T09');
   const results = join(folder.path, 'merged');
   expect(await merge([...shards, again!, attempts[2]!], { results })).toBe(exitCode);
+});
+
+test('a test of a swarm that could not run is not replaced by another test of the same swarm', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-merge-'));
+  const shards = await fourShards(folder.path, (i) => (i === 0 ? 'could-not-run' : 'pass'));
+  const failed = readTrend(shards[0]!).find(({ verdict }) => verdict === 'could-not-run')!;
+  addToTrend(shards[0]!, { ...failed, run: 'another', verdict: 'pass', derivedSeed: 5 });
+  expect(await merge(shards, { results: join(folder.path, 'merged') })).toBe(3);
+});
+
+test.each([
+  ['02T09', []],
+  ['03T02', [expect.stringMatching(/old.shard-1 has results from 2026-10-02 02:00 UTC, long before/)]],
+])('a shard that began at 02T02 is merged with others that began at %s', async (hour, expected) => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'labrys-merge-'));
+  await mkdir(join(folder.path, 'old'));
+  const [old] = await fourShards(join(folder.path, 'old'), () => 'pass');
+  const others = (await fourShards(folder.path, () => 'pass', hour)).slice(1);
+  const summary = join(folder.path, 'summary.md');
+  vi.stubEnv('GITHUB_STEP_SUMMARY', summary);
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const warnings: string[] = [];
+  const results = join(folder.path, 'merged');
+  await mergeShards([old!, ...others], { results }, { warn: (line) => void warnings.push(line) });
+  expect(warnings).toEqual(expected);
+  expect(await readFile(summary, 'utf8')).not.toContain('has not finished');
 });

@@ -5,7 +5,7 @@ import { UsageError } from '../errors.ts';
 import { writeFailure } from '../support/inspect-error.ts';
 import { joinNights, readNightPlans, type NightPlan } from './campaign/night-plan.ts';
 import { NIGHTS } from './keep/old-lines.ts';
-import { isFolderName, isNight, readTrend, type TrendLine } from '../report/trend/trend.ts';
+import { isFolderName, isNight, nightLabel, readTrend, type TrendLine } from '../report/trend/trend.ts';
 import { KeptRuns } from './keep/kept-runs.ts';
 import { NightRecord } from './campaign/night-record.ts';
 import { NightReports } from './reports/night-reports.ts';
@@ -18,6 +18,12 @@ interface Part {
   readonly plan: NightPlan;
   readonly lines: readonly TrendLine[];
 }
+
+/** If a shard began this much earlier than another, it may be left over from the previous nightly run. */
+const SAME_NIGHT_MS = 16 * 3_600_000;
+
+/** Returns the time at which a nightly run began, in milliseconds since the epoch. */
+const startOf = ({ night }: NightPlan): number => Date.parse(night.replace(/T(\d\d)-(\d\d).*$/, 'T$1:$2Z'));
 
 /**
  * Merges the results directories of a nightly run's shards, and reports on the nightly run as a whole. A test that was
@@ -48,6 +54,12 @@ async function merge(
     });
   const plans = parts.map(({ plan }) => plan).toSorted((a, b) => (a.night < b.night ? -1 : 1));
   const { plan } = joinNights(plans as [NightPlan, ...NightPlan[]], []);
+  const latest = startOf(plans.at(-1) as NightPlan);
+  for (const part of parts.filter((one) => latest - startOf(one.plan) > SAME_NIGHT_MS))
+    print(
+      `${part.folder} has results from ${nightLabel(part.plan.night)}, long before the latest shard began. ` +
+        'They count as results of this nightly run, so leave the directory out if it belongs to an earlier one',
+    );
   mkdirSync(results, { recursive: true });
   const record = await NightRecord.begin(
     results,
@@ -77,17 +89,27 @@ async function merge(
     if (!present.has(run) && line.night >= oldest) add({ ...line, run });
   }
   // If a CI job was rerun, its new result for a test replaces an earlier `could-not-run`, but never any other verdict.
-  const isReplaced = ({ test, verdict, seed }: TrendLine): boolean =>
+  // The result must come from a later attempt, because all the tests of a swarm have the same seed.
+  const isRetried = ({ test, verdict, seed, night }: TrendLine): boolean =>
     verdict === 'could-not-run' &&
-    tonight.some(({ line }) => line.test === test && line.seed === seed && line.verdict !== verdict);
-  for (const { folder, line } of tonight.filter((one) => !isReplaced(one.line))) {
+    tonight.some(
+      ({ line }) =>
+        line.test === test && line.seed === seed && line.night > night && line.verdict !== verdict,
+    );
+  for (const { folder, line } of tonight) {
     const run = freeName(line, present);
-    add({ ...line, run, night: record.plan.night, unreported: line.verdict === 'violation' });
+    add({
+      ...line,
+      run,
+      night: record.plan.night,
+      unreported: line.verdict === 'violation',
+      ...(isRetried(line) && { isRetried: true }),
+    });
     if (isFolderName(line.run)) copyRun(join(folder, line.run), join(results, run), print);
   }
   if (options.keep) await new KeptRuns(record, options.keep, print).makeRoom(new Set());
   const reports = new NightReports(record, print);
-  return endNight(record, await reports.write(), notify);
+  return endNight(record, await reports.write({ hasEnded: true }), notify);
 }
 
 async function readPart(folder: string, print: (problem: string) => void): Promise<Part | undefined> {

@@ -8,6 +8,8 @@ import { commandPath } from '../support/command-path.ts';
 import { argumentsOf } from '../support/shell-words.ts';
 import { traitsOf } from '../traits.ts';
 import { parseTest } from './command-line.ts';
+import { staleRead } from '../report/testing/runs.ts';
+import { trendLine } from '../report/trend/trend.ts';
 import { prepare } from './prepare.ts';
 import { resolveTest } from './resolve-test.ts';
 import { selectFaults } from './select-faults.ts';
@@ -230,6 +232,20 @@ test('a known problem can be listed with a signature in which a secret was maske
     { checkMachine: false },
   );
   expect(plan.known).toMatchObject([{ symptom: 'linearizable' }]);
+});
+
+test('a known problem that the options rule out is still recorded as one that did not match', async () => {
+  const when = { options: { password: ['another'] } };
+  const { plan } = await prepare(
+    'test/integration/talkative.ts',
+    { known: [{ signature: 'talkative/*/linearizable', reason: 'It is documented.', when }] },
+    { checkMachine: false },
+  );
+  const { unmatchedProblems } = trendLine(plan, {
+    ...staleRead().result,
+    symptoms: [{ name: 'linearizable/stale read' }],
+  });
+  expect([plan.known, unmatchedProblems]).toEqual([undefined, ['It is documented.']]);
 });
 
 test('a system may need every node', async () => {

@@ -21,15 +21,14 @@ export function withKnownProblems(plan: Plan, system: System, requested: TestOpt
   const workload = workloadPartOf(plan);
   const ofSystem = entriesOf(system.known);
   for (const entry of ofSystem) checkEntry(entry, system);
-  const known = [
+  const listed = [
     ...select(entriesOf(requested.known), 'configuration', `${systemPartOf(plan, given)}/${workload}`),
     ...select(ofSystem, 'system', workload),
-  ].filter(
-    ({ when: { options = {}, forms } = {} }) =>
-      Object.entries(options).every(([name, values]) => values.includes(plan.options[name] ?? '')) &&
-      (forms?.some((form) => plan.forms?.includes(form)) ?? true),
-  );
-  return known.length === 0 ? plan : { ...plan, known };
+  ];
+  const isPossible = ({ when: { options = {}, forms } = {} }: PlannedProblem): boolean =>
+    Object.entries(options).every(([name, values]) => values.includes(plan.options[name] ?? '')) &&
+    (forms?.some((form) => plan.forms?.includes(form)) ?? true);
+  return { ...plan, ...Object.groupBy(listed, (problem) => (isPossible(problem) ? 'known' : 'ruledOut')) };
 }
 
 function select(

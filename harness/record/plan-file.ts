@@ -60,6 +60,7 @@ export function maskedPlan(plan: Plan): Plan {
     ...plan,
     options: maskedCopy(options),
     ...(plan.known && { known: maskedCopy(plan.known) }),
+    ...(plan.ruledOut && { ruledOut: maskedCopy(plan.ruledOut) }),
     workload: { ...workload, options: maskedCopy(workload.options) },
     requires: {
       ...requires,

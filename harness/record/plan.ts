@@ -309,6 +309,8 @@ export const Plan = record({
   requires: Requirements,
   /** The known problems that the test may show. This field is absent if there are none. */
   known: v.optional(list(PlannedProblem)),
+  /** The known problems that the test cannot show with its options and forms. This field is absent if there are none. */
+  ruledOut: v.optional(list(PlannedProblem)),
   /**
    * The time after which a client stops waiting for a response and continues as a new process. The operation's outcome
    * is then `info` (unknown), unless a response arrives later.

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { KnownProblem } from '../../harness/known-problem.ts';
+import { readTrend } from '../../harness/report/trend/trend.ts';
 import { scratch, start } from './labrys.ts';
 
 const SYSTEM = 'test/integration/hidden-bugs/system.ts --runtime sim';
@@ -36,16 +37,14 @@ test.each<readonly [string, string, Known, string]>([
   expect(await withBugs(`${bug},${other}`)).toMatch(/Not known \(no verdict\/linearizable\)[^]*"garbage"/);
 });
 
-test('a known failure to recover does not hide an event that the specification lacks', async () => {
+test.each([
+  ['an event that the specification lacks', 'unknown-event', 'specification Events'],
+  ['a malformed report', 'malformed-report', 'printed reports'],
+])('a known failure to recover does not hide %s', async (_, bug, check) => {
   using folder = scratch();
   const known = [{ signature: '*/recovery/no recovery' }];
-  const { stdout } = await run(
-    folder.path,
-    ['test', ...KILLS.split(' ')],
-    'no-recovery,unknown-event',
-    known,
-  );
-  expect(stdout).toMatch(/Not known \(no verdict\/specification Events\)/);
+  const { stdout } = await run(folder.path, ['test', ...KILLS.split(' ')], `no-recovery,${bug}`, known);
+  expect(stdout).toContain(`Not known (no verdict/${check})`);
 });
 
 const ASSERTION = '*/errors of the system/forbidden error';
@@ -70,6 +69,25 @@ test('a known problem does not clear an unfixed bug with the same signature', { 
     const { code, stdout } = await run(folder.path, words, 'asserts', known);
     expect([code, stdout]).toEqual([1, expect.stringContaining('failed: 42')]);
   }
+});
+
+test('JUnit does not blame a known violation for a test that is undecided', async () => {
+  using folder = scratch();
+  const { code } = await run(folder.path, ['nightly', `${KILLS} --seed 1`], 'stale,garbage', [
+    { signature: STALE },
+  ]);
+  const junit = readFileSync(join(folder.path, 'junit.xml'), 'utf8');
+  expect([code, junit.match(/<(failure|error) /g)]).toEqual([2, ['<error ']]);
+});
+
+test('a night passes if a test that could not run passes when it is retried', async () => {
+  using folder = scratch();
+  const words = ['nightly', `${SYSTEM} --nemesis kill --time 2s --seed 1`, '--results', folder.path];
+  const { code } = await start(words, { FAILS_ONCE: join(folder.path, 'attempts') }).finished;
+  expect([code, readTrend(folder.path).map(({ verdict }) => verdict)]).toEqual([
+    0,
+    ['could-not-run', 'pass'],
+  ]);
 });
 
 test('a swarm goes on after a test that is known not to start', { timeout: LONG }, async () => {

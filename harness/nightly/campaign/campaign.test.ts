@@ -8,7 +8,7 @@ import { textOf } from '../../report/testing/parse.ts';
 import * as samples from '../../report/testing/runs.ts';
 import { renderResults } from '../overview/overview.ts';
 import { casesOfNight } from '../reports/junit.ts';
-import { detailOf } from '../reports/labels.ts';
+import { detailOf, swarmCountsOf } from '../reports/labels.ts';
 import { searchedSeeds } from '../testing/nights.ts';
 import { campaignOf, ranLast, type Change } from './campaign.ts';
 import { headlineOf, nightSummary } from '../overview/summary.ts';
@@ -194,4 +194,9 @@ test('a run that the budget has cut short counts only if there is no other, but 
   expect(outcomeOf(late('verdict'))).toBe('could-not-run');
   expect(outcomeOf(pass, late('confirmation'))).toBe('could-not-run');
   expect(headlineOf(campaignOf([pass, late('confirmation')])).text).toMatch(/^1 possible violation/);
+});
+
+test('a swarm that was run twice with the same seed counts once', () => {
+  const swarm = { tests: 6, undecided: 0, operations: 100 };
+  expect(swarmCountsOf([1, 1, 2].map((seed) => ({ ...base, seed, swarm })))?.tests).toBe(12);
 });

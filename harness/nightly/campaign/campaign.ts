@@ -100,13 +100,17 @@ export interface Campaign {
  */
 export function campaignOf(all: readonly TrendLine[], plan?: NightPlan): Campaign {
   const ofNights = all.filter(({ night }) => isNight(night));
-  const lines = ofNights.length > 0 ? ofNights : all;
+  const lines = (ofNights.length > 0 ? ofNights : all).filter(({ isRetried }) => !isRetried);
   // Order the nightly runs as they appear in `trend.jsonl` rather than by date, because the clock may have been wrong.
   // The latest nightly run may not appear in the file yet.
   const earlier = new Set(lines.map(({ night }) => night));
   if (plan !== undefined) earlier.delete(plan.night);
   const nights = [...earlier, ...(plan === undefined ? [] : [plan.night])];
-  const states = signatureStates(lines, nights);
+  const states = signatureStates(
+    lines,
+    nights,
+    plan?.tests.map(({ test }) => test),
+  );
   const known = plan === undefined ? [] : knownStatus(plan, lines, states);
   const unexpected = states.filter((state) => !isAccepted(state, nights));
   const fresh = new Set(unexpected.flatMap(({ kind, line }) => (isFresh({ kind }) ? [line] : [])));
@@ -230,8 +234,9 @@ function changeOf(
   if (last.night !== all.at(-1)) return last.night === all.at(-2) ? { kind: 'not run' } : undefined;
   switch (last.outcome) {
     case 'violation': {
-      const shown = states.filter(({ signature }) =>
-        last.runs.some((run) => run.signatures?.includes(signature)),
+      const shown = states.filter(
+        ({ signature, line }) =>
+          line.night === last.night && last.runs.some((run) => run.signatures?.includes(signature)),
       );
       if (shown.length === 0 || shown.some(({ kind }) => kind === 'new')) return { kind: 'new' };
       if (shown.some(isFresh)) return { kind: 'returned' };

@@ -45,17 +45,17 @@ const shows = (line: TrendLine, entry: KnownEntry): boolean =>
 
 /** Returns the state of each known violation after the nightly run with the given plan. */
 export function knownStatus(
-  { known, night, shard }: NightPlan,
+  { known, night, shard, tests }: NightPlan,
   lines: readonly TrendLine[],
   states: readonly SignatureState[],
 ): KnownStatus[] {
   const tonight = new Set(lines.flatMap((line) => (line.night === night ? [line.test] : [])));
+  const current = tonight.union(new Set(tests.map(({ test }) => test)));
   return known.map((entry): KnownStatus => {
     const shown = lines.filter((line) => shows(line, entry));
     if (shown.some((line) => line.night === night))
       return { entry, state: hasExpired(entry, night) ? 'expired' : 'shown' };
-    // Do not report a required violation as missed on the basis of one shard, because the test that shows it may belong
-    // to another shard.
+    // One shard cannot tell that a violation was missed or fixed, because the test that shows it may belong to another.
     if (entry.required && shard === undefined) return { entry, state: 'missed' };
     if (
       !isViolation(entry.signature) ||
@@ -64,8 +64,9 @@ export function knownStatus(
       return { entry, state: 'not run' };
     const covered = states.filter(({ signature }) => covers(entry, signature));
     if (covered.length === 0) return { entry, state: 'not run' };
-    const open = covered.flatMap((state) => state.open.filter(({ last }) => tonight.has(last.test)));
+    const open = covered.flatMap((state) => state.open.filter(({ last }) => current.has(last.test)));
     if (open.length > 0) return { entry, state: 'absent', absence: hardestOf(open) };
+    if (shard !== undefined) return { entry, state: 'absent' };
     // If the known problem has appeared since, the fix concerns another bug with the same signature.
     if (!covered.some(({ last }) => last.night === shown.at(-1)?.night)) return { entry, state: 'absent' };
     return { entry, state: 'fixed', absence: hardestOf(covered.flatMap(({ fixed }) => fixed ?? [])) };

@@ -121,6 +121,52 @@ test.each([
   expect(campaignOf(lines).tests[0]?.change?.kind).toBe(change);
 });
 
+/** Like `linesOf`, but in the second test, the signature A is a known problem that does not match the first test. */
+const withKnownInSecond = (nights: readonly string[]): TrendLine[] =>
+  linesOf(nights).map((line) => {
+    const known = { reason: 'slow disks', source: 'system' } as const;
+    const symptoms = (line.signatures ?? []).map((name) =>
+      name === 'A' && line.test === 'second' ? { name, known } : { name },
+    );
+    const shrunk = { size: '', sentence: '', reproduce: '' };
+    return {
+      ...line,
+      symptoms,
+      ...(line.test === 'first' ? { unmatchedProblems: [known.reason] } : { shrunk }),
+    };
+  });
+
+test.each([
+  [["A1 A1'"], 'A new 0-0', ['new', undefined]],
+  [["A1 A1'", "p2 A2'"], 'A new 0-0', ['not seen', undefined]],
+  [["A1 A1'", "p1 p10-19 A2'"], 'A fixed 1-10', ['fixed', undefined]],
+  [["A1 AB1'", "p2 AB2'"], 'A new 0-0, B again 1-1', ['not seen', 'still']],
+])('a known problem of another test does not stand in for a violation: %j', (nights, states, changes) => {
+  const lines = withKnownInSecond(nights);
+  const { tests } = campaignOf(lines);
+  const changeOf = (name: string) => tests.find((one) => one.test === name)?.change?.kind;
+  expect([kinds(lines), ['first', 'second'].map(changeOf)]).toEqual([states, changes]);
+});
+
+test.each([
+  ['is no longer planned', ['first'], undefined, 'fixed', 'fixed'],
+  ['was planned, but did not run', ['first', 'second'], undefined, 'new', 'absent'],
+  ['belongs to another shard', ['first', 'second'], { number: 1, of: 2 }, 'new', 'absent'],
+])('a violation is gone from one test, and the other test %s', (_, planned, shard, kind, state) => {
+  const { states, known } = campaignOf(linesOf(["A1 A1'", 'p1 p10-19']), {
+    format: 'labrys/night@1',
+    night: '2026-10-01T00-00-1',
+    tests: planned.map((name, i) => ({ test: name, shard: i + 1 })),
+    known: [{ signature: 'A', reason: 'It is listed.' }],
+    shard,
+  });
+  expect([states[0]?.kind, known[0]?.state]).toEqual([kind, state]);
+});
+
+test('the headline counts the violations of one test separately, as a notification does', () => {
+  expect(headlineOf(campaignOf(linesOf(['A1 BC2']))).text).toMatch(/^2 new violations/);
+});
+
 test('the run with the new signature is shown, not an earlier one with an old signature', () => {
   expect(campaignOf(linesOf(['A1', 'A2 B3'])).tests[0]?.nights[1]?.worst.signatures).toEqual(['B']);
 });

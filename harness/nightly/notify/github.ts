@@ -39,14 +39,16 @@ export function github(env: EnvironmentVariables, print: (line: string) => void)
   const call = async <T>(method: string, path: string, body?: object): Promise<T> =>
     JSON.parse(await request(method, `${api}${path}`, body, headers)) as T;
 
-  async function open(notice: Notice, marker: string): Promise<void> {
+  async function open(notice: Notice, marker: string, issues: Issue[]): Promise<void> {
+    const body = `${marker}\n\n${textOf(notice, web, true)}`;
     const { number, labels } = await call<Issue>('POST', '', {
       // Insert a zero-width space after `@` and `#`, so that the title cannot mention a user or refer to an issue.
       // GitHub limits titles to 256 characters.
       title: notice.signature.replaceAll(/[@#]/g, '$&\u200B').slice(0, 250).toWellFormed(),
-      body: `${marker}\n\n${textOf(notice, web, true)}`,
+      body,
       labels: [LABEL],
     });
+    issues.push({ number, labels, state: 'open', body });
     print(`GitHub: opened issue ${number}, ${notice.signature}`);
     if (labels.length === 0)
       throw new Error(
@@ -58,19 +60,23 @@ export function github(env: EnvironmentVariables, print: (line: string) => void)
     if (assignees.length > 0) await call('POST', `/${number}/assignees`, { assignees });
   }
 
-  async function update({ number, state, body }: Issue, notice: Notice, marker: string): Promise<void> {
+  async function update(issue: Issue, notice: Notice, marker: string): Promise<void> {
+    const { number, state, body } = issue;
     const next = notice.kind === 'fixed' ? 'closed' : 'open';
     await call('POST', `/${number}/comments`, { body: textOf(notice, web, state === 'closed') });
-    await call('PATCH', `/${number}`, { state: next, body: body?.replace(MARKER, marker) });
+    const changes = { state: next, body: body?.replace(MARKER, marker) };
+    await call('PATCH', `/${number}`, changes);
+    Object.assign(issue, changes);
     const done = next === state ? 'commented on' : next === 'open' ? 'reopened' : 'closed';
     print(`GitHub: ${done} issue ${number}, ${notice.signature}`);
   }
 
-  async function send(notice: Notice, issues: readonly Issue[]): Promise<void> {
+  /** Sends one notice, and keeps `issues` up to date, because a later notice may concern the same issue. */
+  async function send(notice: Notice, issues: Issue[]): Promise<void> {
     const id = hash(notice.signature);
     const marker = `<!-- labrys ${id} ${hash(`${notice.kind === 'fixed'} ${notice.run}`)} -->`;
     const issue = issues.find(({ body }) => MARKER.exec(body ?? '')?.[1] === id);
-    if (issue === undefined) return notice.kind === 'fixed' ? undefined : open(notice, marker);
+    if (issue === undefined) return notice.kind === 'fixed' ? undefined : open(notice, marker, issues);
     // Do not reopen an issue that a person has closed as not planned or as a duplicate.
     const isDismissed = issue.state_reason === 'not_planned' || issue.state_reason === 'duplicate';
     const staysClosed = issue.state === 'closed' && (notice.kind === 'fixed' || isDismissed);

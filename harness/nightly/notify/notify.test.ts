@@ -296,6 +296,27 @@ test('a message that could not be sent is sent by the next nightly run that can,
   ]);
 });
 
+test.each([
+  ['is not seen again', { seed: 2 }, ['New violation']],
+  ['is seen again', { verdict: 'violation', signatures: [STALE] }, ['New violation', 'Seen again']],
+] as const)(
+  'GitHub: an issue that could not be opened is opened later, if its violation %s',
+  async (_, next, history) => {
+    using hub = await githubServer();
+    const trend: TrendLine[] = [];
+    const nights = [...linesOf('v'), { ...base, run: 'next', night: nightOf(1), ...next }];
+    for (const [n, line] of nights.entries()) {
+      for (const [name, value] of Object.entries({ ...hub.env, ...(n === 0 && { GITHUB_TOKEN: 'wrong' }) }))
+        vi.stubEnv(name, value);
+      trend.push(line);
+      await withNotifications({ notify: ['github'] }, ignore, async (notify) =>
+        notify?.(campaignOf(latestOfEachRun(trend)), (amended) => trend.push(amended)),
+      );
+    }
+    expect(hub.issues.map(historyOf)).toEqual([history]);
+  },
+);
+
 test('the tests do not inherit the token, and it is not printed if a server repeats it', async () => {
   using hub = await githubServer();
   for (const [name, value] of Object.entries(hub.env)) vi.stubEnv(name, value);

@@ -90,16 +90,15 @@ export async function withNotifications<Result>(
     const [notices, earlier] = [noticesOf(campaign, addresses), unsentOf(campaign, addresses)];
     const owed = (name: string): Notice[] =>
       earlier.flatMap(([line, ofLine]) => (line.unsent?.includes(name) ? ofLine : []));
-    const failed = await send((name) => [...owed(name), ...notices], nightInMarkdown(campaign));
-    // Record which services to retry. GitHub is excluded, because the next nightly run brings its issues up to date
-    // anyway. Notices about tests that could not run are not retried either, because they are sent every night.
-    const unsent = failed.filter((name) => name !== '--notify github');
+    const unsent = await send((name) => [...owed(name), ...notices], nightInMarkdown(campaign));
+    // Record which services to retry. Notices about tests that could not run are not retried, because they are sent
+    // every night.
     const changed = new Set(notices.flatMap(({ isChange, run }) => (isChange ? run : [])));
     for (const [line] of earlier)
       amend?.({ ...line, unsent: unsent.filter((name) => line.unsent?.includes(name)) });
     for (const { line } of campaign.states)
       if (unsent.length > 0 && changed.has(line.run)) amend?.({ ...line, unsent });
-    return failed.length === 0;
+    return unsent.length === 0;
   };
   // Keep the tests from inheriting the secrets, because no client or script needs them.
   addSecrets(Object.values(secrets));

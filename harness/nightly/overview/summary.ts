@@ -3,6 +3,7 @@ import type { TrendLine } from '../../report/trend/trend.ts';
 import { html, type Html } from '../../report/markup/html.ts';
 import { formatCount, formatName, plural } from '../../report/format.ts';
 import {
+  isAccepted,
   isFresh,
   ranLast,
   type Campaign,
@@ -77,11 +78,10 @@ export function headlineOf(campaign: Campaign): Headline {
     changed('missed'),
     changed('still'),
   ];
-  const counts = ['new', 'returned'].flatMap((kind) =>
-    changed(kind).length === 0
-      ? []
-      : [plural(changed(kind).length, `${kind === 'returned' ? 'recurring' : kind} violation`)],
-  );
+  const counts = ['new', 'returned'].flatMap((kind) => {
+    const count = countViolations(campaign, kind) || changed(kind).length;
+    return count === 0 ? [] : [plural(count, `${kind === 'returned' ? 'recurring' : kind} violation`)];
+  });
   if (fresh.length > 0) return failure(counts.join(', '), fresh);
   if (missed.length > 0) return failure(`${plural(missed.length, 'seeded bug')} missed`, missed);
   const required = known.filter(({ state }) => state === 'missed');
@@ -135,6 +135,14 @@ export function headlineOf(campaign: Campaign): Headline {
     countsTests: true,
     tone: 'good',
   };
+}
+
+/** Counts the latest night's violations of one kind. As in a notification, the signatures of one run count as one. */
+function countViolations({ states, nights }: Campaign, kind: string): number {
+  const tonight = states.filter(
+    (state) => state.kind === kind && state.line.night === nights.at(-1) && !isAccepted(state, nights),
+  );
+  return new Set(tonight.map(({ line }) => line.run)).size;
 }
 
 /** Returns the headline for failing tests. If there is only one test, the headline names it. */

@@ -29,7 +29,7 @@ const MAX_ANNOTATIONS = 9;
  */
 export function annotations(campaign: Campaign): string {
   const failed = ranLast(campaign).filter(({ change }) =>
-    /^(new|returned|missed|still|could-not-run)$/.test(change?.kind ?? ''),
+    /^(new|returned|missed|still|could-not-run|undecided)$/.test(change?.kind ?? ''),
   );
   const lines = failed.slice(0, MAX_ANNOTATIONS).map((test) => {
     const title = `${test.change?.kind}: ${shortName(test.test)}`;

@@ -82,7 +82,8 @@ async function caseOf(results: string, test: CampaignTest, campaign: Campaign): 
       const folder = join(results, worst.run);
       const run = await readVerdict(folder).catch(() => undefined);
       const element = outcome === 'violation' ? 'failure' : 'error';
-      const problem = run && caseOfRun(run, folder).problem;
+      // A run with a known violation can be undecided for another reason.
+      const problem = run?.result.verdict === outcome ? caseOfRun(run, folder).problem : undefined;
       return {
         ...common,
         problem: { element, type: outcome, ...problem, message: sentence },

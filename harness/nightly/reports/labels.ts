@@ -43,7 +43,9 @@ export const isOfSwarm = ({
  */
 export function swarmCountsOf(runs: readonly TrendLine[]): SwarmCounts | undefined {
   const searched = runs.findLast((line) => line.searched && isOfSwarm(line))?.searched?.counts;
-  const swarms = [...runs.flatMap(({ swarm }) => swarm ?? []), ...(searched ? [searched] : [])];
+  // A swarm that was run again with the same seed counts only once.
+  const bySeed = new Map(runs.flatMap(({ seed, swarm }) => (swarm ? [[seed, swarm]] : [])));
+  const swarms = [...bySeed.values(), ...(searched ? [searched] : [])];
   const sum = (field: keyof SwarmCounts): number =>
     swarms.reduce((total, one) => total + (one[field] ?? 0), 0);
   const [tests, undecided, operations] = [sum('tests'), sum('undecided'), sum('operations')];

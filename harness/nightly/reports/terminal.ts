@@ -80,7 +80,8 @@ export function nightAsJson({ campaign, exitCode, night }: NightResult): object 
       asExpected: isExpected(test),
     };
   });
-  return { sentence: headlineOf(campaign).text, exitCode, night, runs };
+  const known = campaign.known.map(({ entry: { signature }, state }) => ({ signature, state }));
+  return { sentence: headlineOf(campaign).text, exitCode, night, runs, missing: campaign.missing, known };
 }
 
 const isExpected = ({ change }: CampaignTest): boolean =>

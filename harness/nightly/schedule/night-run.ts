@@ -636,7 +636,12 @@ export class NightRun {
     const isWrong = 'isWrong' in ended && ended.isWrong;
     if (isWrong && !isSwarm(test.options.nemesis)) this.#wrong.add(test);
     // Retry once, unless the command line is invalid. A run that actually tested something is never retried.
-    if (couldNotRun(ended) && !isWrong && !this.#stop.aborted) ended = await attempt();
+    if (couldNotRun(ended) && !isWrong && !this.#stop.aborted) {
+      const first = record.read().find(({ run }) => run === ended.run);
+      ended = await attempt();
+      if (first && ended.verdict !== undefined && !ended.isCutShort)
+        record.add({ ...first, isRetried: true });
+    }
     if (ended.run === undefined && interrupted.stop.aborted) return undefined;
     // If `ended.run` is undefined, the run never started. Its process may have been interrupted while it was still
     // loading, in which case it exits at once. Treat such a run as having been cut short.

@@ -49,10 +49,13 @@ export interface SignatureState {
  * A single night without the violation does not prove a fix, because that night's seeds may simply miss it. It is not
  * enough for the original seed to pass either, because any edit can change what a seed produces. A violation counts as
  * fixed once {@link isFixed} holds for all the affected tests, apart from any that are no longer run.
+ *
+ * @param planned the tests of the last night, including those that belong to another shard or did not get to run
  */
 export function signatureStates(
   all: readonly TrendLine[],
   nights: readonly string[],
+  planned: readonly string[] = [],
 ): readonly SignatureState[] {
   // Sort by test name, so that the result does not depend on the order in which shards or parallel tests finish.
   const lines = all
@@ -60,6 +63,7 @@ export function signatureStates(
     .toSorted((a, b) => Number(a.test > b.test) - Number(a.test < b.test));
   const byNight = Map.groupBy(lines, ({ night }) => night);
   const ordered = nights.map((night) => Map.groupBy(byNight.get(night) ?? [], ({ test }) => test));
+  for (const test of planned) ordered.at(-1)?.getOrInsert(test, []);
   const signatures = new Set(lines.flatMap((line) => line.signatures ?? []));
   return [...signatures].toSorted().flatMap((signature) => follow(signature, ordered) ?? []);
 }
@@ -71,6 +75,11 @@ function follow(signature: string, nights: readonly NightRuns[]): SignatureState
   const open = new Map<string, Tally>();
   let state: Omit<SignatureState, 'signature' | 'open' | 'runs'> | undefined;
   const used: TrendLine[] = [];
+  /** Returns the counts of the tests that have shown the same bug as the last run with the violation. */
+  const absences = (): Absence[] =>
+    [...open.values()]
+      .map(({ absence }) => absence)
+      .filter(({ last }) => showsAgain(last, signature, state?.last));
   for (const [index, night] of nights.entries()) {
     let confirmed: Pick<SignatureState, 'line' | 'fixed'> | undefined;
     const showing: TrendLine[] = [];
@@ -92,12 +101,12 @@ function follow(signature: string, nights: readonly NightRuns[]): SignatureState
       open.delete(test);
       confirmed = { line: runs.at(-1) as TrendLine, fixed: tally.absence };
     }
-    // If one of the runs with this violation was shrunk, use that run. It is not always the first, because the first
-    // may be left over from a nightly run that was killed before shrinking began.
-    const line =
-      showing.find(({ shrunk }) => shrunk !== undefined) ??
-      showing.find((one) => !knownAs(one, signature)) ??
-      showing[0];
+    // Another test may show a known problem with this signature, which says nothing about an unfixed violation.
+    const unfixed = state?.kind === 'fixed' ? undefined : state?.last;
+    const line = bestExample(
+      showing.filter((one) => showsAgain(one, signature, unfixed)),
+      signature,
+    );
     if (line !== undefined) {
       const isNew = state === undefined || (knownAs(state.last, signature) && !knownAs(line, signature));
       const kind = state?.kind === 'fixed' ? 'returned' : isNew ? 'new' : 'again';
@@ -106,12 +115,22 @@ function follow(signature: string, nights: readonly NightRuns[]): SignatureState
     } else if (
       state !== undefined &&
       confirmed !== undefined &&
-      !night.keys().some((test) => open.has(test))
+      !absences().some(({ last }) => night.has(last.test))
     ) {
       state = { ...state, kind: 'fixed', ...confirmed };
       open.clear();
     }
   }
   if (state === undefined || knownAs(state.last, signature)?.source === 'system') return undefined;
-  return { signature, ...state, open: [...open.values()].map(({ absence }) => absence), runs: used };
+  return { signature, ...state, open: absences(), runs: used };
+}
+
+/**
+ * Returns the run to cite for a violation. A run in which it is not known comes first, and then a run that was shrunk.
+ * The latter is not always the first run, because that may be left over from a nightly run that was killed.
+ */
+function bestExample(showing: readonly TrendLine[], signature: string): TrendLine | undefined {
+  const unknown = showing.filter((line) => !knownAs(line, signature));
+  const runs = unknown.length > 0 ? unknown : showing;
+  return runs.find(({ shrunk }) => shrunk !== undefined) ?? runs[0];
 }

@@ -101,6 +101,8 @@ export const TrendLine = record({
   derivedSeed: v.optional(number),
   verdict: RunVerdict,
   sentence: string,
+  /** True if the test could not run and was then tried again, so that this run does not count toward its outcome. */
+  isRetried: v.optional(flag),
   /**
    * Set if the nightly run's time budget ran out during this test, in which case the run is recorded as
    * `could-not-run`. The value is `verdict` if the test had not reached a verdict yet. It is `confirmation` if an
@@ -176,7 +178,7 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
   const sometimes = (result.properties ?? [])
     .filter(({ kind }) => kind === 'sometimes')
     .map(({ name, evaluations }) => ({ name, isMet: evaluations > 0 }));
-  const unmatchedProblems = (plan.known ?? [])
+  const unmatchedProblems = [...(plan.known ?? []), ...(plan.ruledOut ?? [])]
     .filter(({ symptom }) =>
       result.symptoms?.some(({ name, known }) => !known && covers({ signature: symptom }, name)),
     )

@@ -12,6 +12,15 @@ interface Request {
 
 const has = (bug: string): boolean => process.env['PLANTED']?.split(',').includes(bug) ?? false;
 
+/** Returns whether this process was the first to use the file that the variable `FAILS_ONCE` names, if it is set. */
+function isFirstAttempt(): boolean {
+  const file = process.env['FAILS_ONCE'];
+  if (file === undefined) return false;
+  const { appendFileSync, readFileSync } = process.getBuiltinModule('node:fs');
+  appendFileSync(file, `${process.pid}\n`);
+  return readFileSync(file, 'utf8').startsWith(`${process.pid}\n`);
+}
+
 const protocol: Protocol<{ forward: { in: Request; out: unknown } }> = () => (host) => {
   const { id, peers, disk, random } = host;
   const first = [id, ...peers].toSorted()[0] as string;
@@ -27,6 +36,7 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> = () => (ho
       for (const action of ['A', 'B']) host.log(JSON.stringify({ action, key: action }));
     if (reads === 10 && (has('unknown-event') || (lot === 0 && has('rare-unknown-event'))))
       host.log('{"action":"C"}');
+    if (reads === 10 && has('malformed-report')) host.log('elected');
     if (reads === 10 && lot === 0 && has('rare-damage')) throw new Error('checksum mismatch');
     if (reads === 10 && lot % 2 === 1 && has('half-invented')) return 987_654;
     if (reads === 40 && has('garbage')) return 'garbage';
@@ -54,7 +64,7 @@ const protocol: Protocol<{ forward: { in: Request; out: unknown } }> = () => (ho
   return {
     async start() {
       if (id === first && has('rare-unknown-event')) host.log('{"action":"Start"}');
-      if (peers.length > 2 && has('large-clusters-hang')) await new Promise(() => {});
+      if (isFirstAttempt() || (peers.length > 2 && has('large-clusters-hang'))) await new Promise(() => {});
       await disk.sync();
     },
     peer: { forward: commit },

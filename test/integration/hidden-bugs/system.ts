@@ -1,5 +1,5 @@
 /** The register of node.ts as a system. The variable `KNOWN` lists its known problems in JSON. */
-import { Violation, type Call, type ClientBinding } from 'labrys';
+import { Violation, type Call, type ClientBinding, type System } from 'labrys';
 import { kitClient, kitSystem } from 'labrys/kit/system';
 import register from 'labrys/workloads/register';
 import protocol from './node.ts';
@@ -19,7 +19,7 @@ const strict: ClientBinding = {
   },
 };
 
-export default kitSystem({
+const system = kitSystem({
   name: 'planted',
   about: 'a register with planted bugs',
   module: new URL('./node.ts', import.meta.url),
@@ -35,3 +35,10 @@ export default kitSystem({
     }),
   }),
 });
+
+export default {
+  ...system,
+  ...(process.env['PLANTED']?.includes('report') && {
+    printedReports: (line: string) => (line.includes('elected') ? { leaderOf: Number.NaN } : undefined),
+  }),
+} satisfies System;
