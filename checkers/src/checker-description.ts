@@ -87,6 +87,11 @@ export type StoredValue = readonly [role: 'written' | 'added' | 'read' | 'found'
 export interface Form {
   readonly matches: (value: unknown) => boolean;
   readonly description: string;
+  /**
+   * True if almost any text matches, although it may be an error message. A text is then malformed if other results of
+   * the operation are not texts, and so is a text of several words if others are not.
+   */
+  readonly isUniform?: true;
 }
 
 /** An operation whose input or output a checker does not understand. */

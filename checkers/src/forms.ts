@@ -1,7 +1,9 @@
 /** Defines common validation rules for the inputs and outputs of operations. Several checkers share them. */
 import type { Form, Signature } from './checker-description.ts';
 
-export const isNumber = (value: unknown): boolean => typeof value === 'number' || typeof value === 'bigint';
+/** Returns whether a value is a number. `NaN` is not one, because it usually comes from a failed conversion. */
+export const isNumber = (value: unknown): boolean =>
+  typeof value === 'number' ? !Number.isNaN(value) : typeof value === 'bigint';
 export const isMissing = (value: unknown): boolean => value === null || value === undefined;
 
 export const NUMBER: Form = { matches: isNumber, description: 'a number' };
@@ -136,6 +138,7 @@ export function isStatus(value: unknown): boolean {
 export const SUCCESS: Form = {
   matches: (value) => value === false || !(reportsFailure(value) || meansNothing(value)),
   description: 'true or false',
+  isUniform: true,
 };
 
 /** The number of nested lists and objects that are examined to determine the form of a value. */

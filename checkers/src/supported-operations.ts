@@ -14,7 +14,7 @@ import { FAIL, OK } from './history/outcome-codes.ts';
 import { decode } from './history/values.ts';
 import { print } from './linearizable/models/print.ts';
 import type { Verdict } from './checker.ts';
-import { stepsIn } from './forms.ts';
+import { isMissing, isStatus, stepsIn } from './forms.ts';
 import { unlikeWritten } from './unlike-written.ts';
 
 /** The maximum number of unsupported operation names that a message lists. */
@@ -120,8 +120,33 @@ export function* unreadableOperations(
           findMismatch('return', decode(output[id], values), form.output));
       if (mismatch) yield { id, ...mismatch };
     }
+  for (const [name, form] of forms.entries())
+    if (form?.output?.isUniform) yield* strayTexts(history, name, form.output);
   if (findMalformed) yield* findMalformed(history);
 }
+
+/** Yields the operations with the name `name` that returned a text, unlike the others. See {@link Form.isUniform}. */
+function* strayTexts(
+  { f, outcome, output, values, length }: History,
+  name: number,
+  form: Form,
+): Generator<MalformedOperation> {
+  const texts: (readonly [id: number, text: string])[] = [];
+  let [hasNonText, hasNonSentence] = [false, false];
+  for (let id = 0; id < length; id++) {
+    if (f[id] !== name || outcome[id] !== OK) continue;
+    const result = decode(output[id], values);
+    if (result === false) continue;
+    if (typeof result !== 'string') hasNonText ||= !isMissing(result);
+    else if (!isStatus(result) && form.matches(result)) texts.push([id, result]);
+    hasNonSentence ||= !isSentence(result);
+  }
+  for (const [id, found] of texts)
+    if (isSentence(found) ? hasNonSentence : hasNonText)
+      yield { id, at: 'return', expected: 'a result of the same form as the other results', found };
+}
+
+const isSentence = (value: unknown): boolean => typeof value === 'string' && value.includes(' ');
 
 /** A description of how an operation's input or output differs from what the checker expects. */
 export type Mismatch = Omit<MalformedOperation, 'id'>;

@@ -163,6 +163,18 @@ test.each([
   [edn('acquire nil {:rowCount 1}', 'acquire nil {:rowCount 0}'), 'refused'],
   [edn('acquire nil 0', 'acquire nil 2'), 'violation'],
   [edn('acquire nil 0', 'acquire nil 0'), 'violation'],
+  [edn('acquire nil true', 'acquire nil "Oops"'), 'refused'],
+  [edn('acquire nil "a"', 'acquire nil "b"'), 'violation'],
+  [edn('acquire nil true', 'acquire nil "OK"'), 'violation'],
+  [edn('acquire nil nil', 'acquire nil "Service Unavailable"'), 'refused'],
+  [edn('write 1 1', 'cas [1 2] true', 'cas [2 3] "ECONNRESET"', 'read nil 2'), 'refused'],
+  [edn('generate nil 1', 'generate nil "ECONNRESET"', 'generate nil "ECONNRESET"'), 'refused'],
+  [edn('generate nil "a1"', 'generate nil "Bad Gateway"', 'generate nil "Bad Gateway"'), 'refused'],
+  [edn('generate nil "n1 1"', 'generate nil "n1 2"', 'generate nil "n1 2"'), 'violation'],
+  [edn('generate nil 1', 'generate nil 1', 'generate nil "Bad Gateway"'), 'violation'],
+  [edn('write 1 1', 'read nil ##NaN'), 'refused'],
+  [edn('add 1 1', 'read nil ##NaN'), 'refused'],
+  [edn('generate nil ##NaN', 'generate nil ##NaN'), 'refused'],
   [edn('write 1 1', 'write 2 :timeout', 'read nil 1'), 'refused'],
   [edn('write :locked :locked', 'write :free :free', 'read nil :locked'), 'violation'],
   [edn('write 1 1', 'write 2 {:ok 0}', 'read nil 1'), 'refused'],
@@ -189,6 +201,17 @@ test.each([
   [edn('read nil {:a 5 :b 5}', 'transfer [:a :b 1] nil', 'read nil 10'), 'refused'],
 ])('a response is understood or rejected: %s', async (text, verdict) => {
   expect(await judge(text)).toBe(verdict);
+});
+
+test.each([
+  ['2', '1', 'violation'],
+  ['1', '2', 'pass'],
+  ['"2"', '"1"', 'refused'],
+  ['{:token 2}', '{:token "1"}', 'refused'],
+])('a lock that returns the token %s and then %s: %s', async (first, second, verdict) => {
+  const hold = (token: string): string =>
+    `[0 :invoke :acquire nil] [0 :ok :acquire ${token}] [0 :invoke :release nil] [0 :ok :release nil]\n`;
+  expect(await judge(hold(first) + hold(second), 'lock')).toBe(verdict);
 });
 
 const txn = (process: number, input: string, output: string): string =>

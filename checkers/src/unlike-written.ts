@@ -226,7 +226,7 @@ function partsOf(value: unknown): readonly (readonly [name: string, part: unknow
  */
 function formOf(value: unknown): string {
   if (typeof value === 'bigint') return 'number';
-  if (value === null) return 'null';
+  if (value === null || Number.isNaN(value)) return String(value);
   if (typeof value !== 'object') return typeof value;
   if (!Array.isArray(value)) return `{${Object.keys(value).toSorted().join()}}`;
   return isSteps(value, true) ? `steps ${value.map(([name]: readonly unknown[]) => name).join()}` : 'list';

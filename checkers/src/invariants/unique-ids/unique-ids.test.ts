@@ -49,11 +49,20 @@ test('different keys may have equal ids', () => {
 });
 
 const part = fc.oneof(fc.nat(3), fc.constantFrom('a', 'b', '1'));
-const anyId = fc.oneof(part, fc.array(part, { maxLength: 2 }), fc.record({ node: part, number: part }));
+const text = fc.constantFrom('a', 'b', 'c', '1');
+const nonText = fc.oneof(
+  fc.nat(3),
+  fc.array(part, { maxLength: 2 }),
+  fc.record({ node: part, number: part }),
+);
+/** A text among other ids is malformed, because it may be an error message. */
+const anyIds = fc.oneof(
+  ...[text, nonText].map((id) => fc.array<unknown>(id, { minLength: 2, maxLength: 8 })),
+);
 
 test('a number, a text, a list or an object can be an id; equal JSON is a violation', async () => {
   await fc.assert(
-    fc.property(fc.array(anyId, { minLength: 2, maxLength: 8 }), (raw) => {
+    fc.property(anyIds, (raw) => {
       const ids = (JSON.parse(JSON.stringify(raw)) as unknown[]).map((id, i) => [id, i % 2]);
       const picture = ids
         .map(([id]) => `A |─ generate → ${JSON.stringify(id).replaceAll(/[|─→?✗]/gu, '_')} ─|`)

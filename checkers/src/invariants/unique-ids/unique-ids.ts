@@ -21,7 +21,8 @@ import { phrase } from '../../phrase.ts';
  * ```
  *
  * The checker is based on Jepsen's unique-ids checker. Ids may be any values except `null`, and are compared as JSON.
- * If the results are lists of different lengths, each is treated as a batch of ids. It runs in linear time.
+ * A text among ids of other types is malformed, because it may be an error message. If the results are lists of
+ * different lengths, each is treated as a batch of ids. It runs in linear time.
  */
 export function uniqueIds(): Checker {
   return defineChecker({
@@ -38,8 +39,9 @@ const ID: Form = {
   matches: (value) =>
     typeof value === 'object' && value !== null && !Array.isArray(value)
       ? Object.keys(value).length > 0 && SUCCESS.matches(value)
-      : typeof value !== 'boolean' && !isStatus(value),
+      : typeof value !== 'boolean' && !isStatus(value) && !Number.isNaN(value),
   description: 'an id',
+  isUniform: true,
 };
 
 function checkWithBatches(history: History): Verdict {

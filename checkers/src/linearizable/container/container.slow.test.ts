@@ -101,8 +101,8 @@ test.each(named)('histories of a correct %s are valid, with a correct proof', as
   );
 });
 
-test('a stack that has lost two pops, and has others with an unknown outcome, is decided without a search', () => {
-  fc.assert(
+test('a stack that has lost two pops, and has others with an unknown outcome, is decided without a search', async () => {
+  await fc.assert(
     fc.property(fc.nat(), (seed) => {
       const load = { seed, operations: 16, clients: 3 + (seed % 4), takes: 0.5, crashed: 0.15 };
       const whole: Recorded = containerHistory({ kind: 'stack', ...load });

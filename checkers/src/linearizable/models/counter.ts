@@ -10,7 +10,7 @@ import { decode } from '../../history/values.ts';
  * added to a `number`, so they are rejected.
  */
 export const SUMMAND: Form = {
-  matches: (value) => typeof value === 'number',
+  matches: (value) => typeof value === 'number' && !Number.isNaN(value),
   description: 'a number (below 2⁵³, so that sums are exact)',
 };
 const STEP: Signature = { input: orNone(SUMMAND), isUpdate: (op) => valueReturned(op) === undefined };

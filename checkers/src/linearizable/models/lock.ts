@@ -1,6 +1,6 @@
 import { ILLEGAL, type KnownModel } from '../../model.ts';
 import { countsNothing, SUCCESS } from '../../forms.ts';
-import type { MalformedOperation } from '../../checker-description.ts';
+import type { Form, MalformedOperation } from '../../checker-description.ts';
 import type { History, Operation } from '../../history.ts';
 import { decode } from '../../history/values.ts';
 
@@ -27,15 +27,28 @@ const TOKEN_FIELDS = ['token', 'fence', 'fencing-token', 'fencing_token', 'fenci
  * the result itself, the first element of a list, or a field of a map, as in `{:client "a", :fence 2}`.
  */
 export function fencingToken(output: unknown): number | bigint | undefined {
-  if (typeof output === 'number' || typeof output === 'bigint') return output;
-  if (typeof output !== 'object' || output === null) return undefined;
-  const found = Array.isArray(output)
-    ? (output[0] as unknown)
-    : TOKEN_FIELDS.map((name) => (output as Record<string, unknown>)[name]).find(
-        (value) => value !== undefined,
-      );
+  const found = inPlaceOfToken(output);
   return typeof found === 'number' || typeof found === 'bigint' ? found : undefined;
 }
+
+function inPlaceOfToken(output: unknown): unknown {
+  if (typeof output !== 'object' || output === null) return output;
+  if (Array.isArray(output)) return output[0];
+  return TOKEN_FIELDS.map((name) => (output as Record<string, unknown>)[name]).find(
+    (value) => value !== undefined,
+  );
+}
+
+/** The result of an acquire. A token that is written as text would go unchecked, so it is malformed. */
+const GRANT: Form = {
+  ...SUCCESS,
+  matches(value) {
+    const token = inPlaceOfToken(value);
+    const isUnreadable = typeof token === 'string' ? /^-?\d+$/.test(token) : Number.isNaN(token);
+    return !isUnreadable && SUCCESS.matches(value);
+  },
+  description: 'true, false or a fencing token that is a number',
+};
 
 /**
  * Yields the operations that returned a count of 0, if others of the same name returned something like 1 or `true`, and
@@ -57,7 +70,7 @@ export function* zerosAsAnswers({ f, output, values }: History): Generator<Malfo
 export const lock: KnownModel<LockOps, LockState> = {
   name: 'lock',
   description: {
-    operations: { acquire: { output: SUCCESS }, release: { output: SUCCESS } },
+    operations: { acquire: { output: GRANT }, release: { output: SUCCESS } },
     findMalformed: zerosAsAnswers,
   },
   initial: { holder: undefined, token: -Infinity },
