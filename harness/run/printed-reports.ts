@@ -12,6 +12,8 @@ import { statusRecords, type StatusRecord } from '../record/status-log.ts';
 import type { RawLine } from '../report/nodes/logs.ts';
 import type { NodeReport, System } from '../system.ts';
 import { annotationsNamed } from '../record/annotations.ts';
+import { truncate } from '../support/truncate.ts';
+import { masked } from '../support/secrets.ts';
 
 type Format = NonNullable<System['printedReports']>;
 
@@ -121,7 +123,7 @@ function readReports(
         printed.push({ line, kind, report: report as NodeReport });
       }
     } catch (error) {
-      problem ??= escapeControls(`${node} printed ${text.slice(0, SHOWN)}, but ${messageOf(error)}`);
+      problem ??= escapeControls(`${node} printed ${truncate(masked(text), SHOWN)}, but ${messageOf(error)}`);
     }
   }
   return { printed, problem };
@@ -176,7 +178,9 @@ function kindOf(report: unknown): string {
     throw new Error(`a report must be an object with one of ${Object.keys(KINDS).join(', ')}`);
   for (const [name, [expected, accepts]] of Object.entries(fields))
     if (!accepts(given[name]))
-      throw new Error(`\`${name}\` should be ${expected}, not ${inspect(given[name]).slice(0, SHOWN)}`);
+      throw new Error(
+        `\`${name}\` should be ${expected}, not ${truncate(masked(inspect(given[name])), SHOWN)}`,
+      );
   const other = Object.keys(given).find((name) => !Object.hasOwn(fields, name));
   if (other !== undefined)
     throw new Error(`a report of \`${kind}\` has no \`${other}\`; to send several reports, use an array`);

@@ -11,6 +11,7 @@ import {
 } from './crash-report.ts';
 import { printableLine } from './last-output.ts';
 import { truncate } from './truncate.ts';
+import { masked } from './secrets.ts';
 
 export interface CrashCause {
   readonly kind: CrashKind;
@@ -109,7 +110,8 @@ function finalError(lines: readonly string[], hasErrorCode: boolean): string | u
 
 /** Removes from a message what usually varies: a timestamp, numbers, paths, and the contents of quotes and brackets. */
 export function constantPartOf(message: string): string {
-  const words = message
+  // The message is masked first, because a secret could not be recognized after parts of it had been removed.
+  const words = masked(message)
     .replace(/\b(input|i)\/(output|o)\b/i, '$1 $2')
     .replace(/"[^"]*"|(?<!\w)'[^']*'|\[(?:[^[\]]|\[[^[\]]*\])*\]|\{.*\}|\([^)]+\)/g, '…')
     .replace(/[^\s=,;:]*[\d/][^\s,;]*?(?=[,;]|:?(\s|$))/g, '…')

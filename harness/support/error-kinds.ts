@@ -1,5 +1,7 @@
 /** Describes the error messages in a history, for the driver that writes them and the code that reads them. */
 import { AFTERMATH_NS } from 'knossos-js/authoring';
+import { MASKS } from './mask.ts';
+import { masked } from './secrets.ts';
 
 /** Returns for how many nanoseconds a fault excuses outages after its end in any case. That leaves room for two elections. */
 export const aftermathOf = (electionSeconds = 0): number => Math.max(AFTERMATH_NS, 2e9 * electionSeconds);
@@ -39,9 +41,15 @@ export const soundsLikeDamage = (message: string): boolean =>
 /** Summarizes what the judge finds in a message. Masking a secret must not change this summary. */
 export const wordingOf = (message: string): string => `${isNoAnswer(message)} ${soundsLikeDamage(message)}`;
 
-/** Returns the line of a system file that makes this error and its like normal. Numbers other than statuses may vary. */
+/**
+ * Returns the line of a system file that makes this error and its like normal. Numbers other than statuses may vary. If
+ * the message has secrets, the pattern describes its longest part without any, because it must match the unmasked text.
+ */
 export function declarationOf(message: string): string {
-  const pattern = (message.slice(0, 100).split('\n')[0] ?? '')
+  const parts = (masked(message).split('\n')[0] ?? '').split(MASKS);
+  const pattern = parts
+    .reduce((longest, part) => (part.length > longest.length ? part : longest))
+    .slice(0, 100)
     .split(/((?<=(?:returned|status|code|error:) )\d+)/)
     .map((part, i) =>
       i % 2 === 1

@@ -2,6 +2,9 @@ import { readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { HistoryMask } from '../record/history-mask.ts';
+import { constantPartOf } from './crash-cause.ts';
+import { declarationOf } from './error-kinds.ts';
 import { INHERITED_VARIABLES } from './node-variables.ts';
 import { addOptions, addRecipe, addVariables, masked } from './secrets.ts';
 
@@ -20,6 +23,32 @@ test('the secrets of variables, recipes and options are masked from then on', ()
   expect(masked('it is madeUp10')).toBe('it is [masked]');
   for (const i of [0, 1, 2, 4, 5, 6, 7, 8, 9]) expect(masked(`it is made-up-${i}`)).toBe('it is [masked]');
   expect(masked('it is /made-up-3')).toBe('it is [masked]');
+});
+
+test('a secret in a command is a whole word, whatever it contains', () => {
+  const secrets = ['Zq7&made-up', 'Zq made up twice', '$Zq-made-up', 'Zq8;made-up'];
+  const [a, b, c, d] = secrets as [string, string, string, string];
+  addRecipe({ command: ['server', '--password', a, '--db-password', b, '--token', c, `--api-key=${d}`] });
+  for (const secret of secrets) expect(masked(`it is ${secret}`)).toBe('it is [masked]');
+});
+
+test('no part of a secret remains in text that is derived from a message', () => {
+  addVariables({ DB_PASSWORD: 'Kx9;Velvet42;Walrus' });
+  const message = 'login Kx9;Velvet42;Walrus was rejected at amqp://u:made-up@h/ after 3 tries';
+  expect(`${declarationOf(message)} ${constantPartOf(message)}`).not.toMatch(/Kx|Velvet|Walrus|made/);
+  // The advice must work on the message that the client throws, whether it was derived from that or from the history.
+  for (const text of [message, masked(message)]) {
+    const [, pattern = ''] = /\[\/(.+)\/\]/.exec(masked(declarationOf(text))) ?? [];
+    expect([pattern.length > 10, new RegExp(pattern).test(message)]).toEqual([true, true]);
+  }
+});
+
+test('a secret that is a short identifier is masked in prose, but not in the data that a checker reads', () => {
+  addVariables({ PARTITION_KEY: 'tenant_id' });
+  expect([masked('no tenant_id'), new HistoryMask().value('{"tenant_id":6}')]).toEqual([
+    'no [masked]',
+    '{"tenant_id":6}',
+  ]);
 });
 
 test('paths, commits and ordinary settings are not secrets', () => {

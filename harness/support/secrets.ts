@@ -29,6 +29,8 @@ const OF_PROJECT = /^(GIT_(AUTHOR|COMMITTER)_|npm_package_)|(^|_)(SHA1?|COMMIT|R
  */
 const SETTING = String.raw`(?:pass(?:word|wd|phrase)?|pwd|secret|token|credentials?|masterauth|(?:api|access|private|secret)[_.-]?key|dsn|webhook)`;
 const SECRET_OPTION = new RegExp(`${SETTING}$`, 'i');
+/** Matches a word of a command such as `--password`, and captures the value if an equals sign follows. */
+const SECRET_FLAG = new RegExp(String.raw`^--[\w.-]{0,60}${SETTING}(?:=(.*))?$`, 'is');
 /** Matches the names of options that hold a secret unless their value is a word or a number, as in `shard-key=id`. */
 const KEY_OPTION = /(key|salt|pepper|cookie)$/i;
 const WORDS = /^([a-z]+|\d+)([A-Z][a-z]+|[_.-]([a-z]+|\d+))*$/;
@@ -135,5 +137,11 @@ export function addRecipe(recipe: Recipe): Recipe {
   addVariables(env);
   addOptions(build?.args);
   for (const text of [command.join(' '), ...Object.values(files)]) addSettings(text);
+  // No shell reads the words of a command, so a value may also contain spaces and punctuation.
+  for (const [i, word] of command.entries()) {
+    const [flag, value = command[i + 1]] = SECRET_FLAG.exec(word) ?? [];
+    if (flag !== undefined && value !== undefined && !value.startsWith('-') && !isPath(value))
+      addSecrets([value]);
+  }
   return recipe;
 }

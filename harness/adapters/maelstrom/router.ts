@@ -10,6 +10,8 @@ import { Links } from './links.ts';
 import { parseMessage, type Body, type MaelstromMessage } from './message.ts';
 import type { ProgramOptions } from './options.ts';
 import { createServices, type MaelstromService } from './services.ts';
+import { truncate } from '../../support/truncate.ts';
+import { masked } from '../../support/secrets.ts';
 
 /** The stdin and stdout of a program. */
 export interface Pipes {
@@ -282,7 +284,7 @@ export class Router {
   #complain(node: string, problem: string, line: string): void {
     const count = (this.#complaints.get(node) ?? 0) + 1;
     this.#complaints.set(node, count);
-    const text = `${node}: ${problem}, so it was ignored: ${escapeControls(line.slice(0, 300))}`;
+    const text = `${node}: ${problem}, so it was ignored: ${escapeControls(truncate(masked(line), 300))}`;
     if (count === 1) this.#log({ progress: text });
     else if (count <= MAX_COMPLAINTS) this.#log({ node, message: text });
   }

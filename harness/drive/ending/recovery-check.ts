@@ -8,6 +8,8 @@ import type { Nemesis } from '../faults/nemesis.ts';
 import { extendedWhileBusy, isOverloaded } from '../start/ready.ts';
 import type { DriveRequest } from '../request.ts';
 import { CERTAIN, type Decline, type SteadyState, type Stretch } from './steady-state.ts';
+import { truncate } from '../../support/truncate.ts';
+import { masked } from '../../support/secrets.ts';
 
 /** How long a system may take to recover, in seconds. Labrys watches it for up to twice as long. */
 const RECOVERY_SECONDS = 60;
@@ -38,7 +40,7 @@ const ACCEPT =
 /** Generates load until `watch` and the last operation have ended, and resolves with the result of `watch`. */
 type WithLoad = (watch: () => Promise<boolean>) => Promise<boolean>;
 
-const quote = (message: string): string => `One failure was “${message.slice(0, 200)}”`;
+const quote = (message: string): string => `One failure was “${truncate(masked(message), 200)}”`;
 
 export interface RecoveryCheckRequest extends DriveRequest {
   readonly nemesis: Nemesis;

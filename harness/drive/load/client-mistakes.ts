@@ -1,6 +1,8 @@
 import { printJson } from 'knossos-js/results';
 import { ClientError } from '../../errors.ts';
 import type { Time } from '../../time.ts';
+import { truncate } from '../../support/truncate.ts';
+import { masked } from '../../support/secrets.ts';
 
 /** How many operations have their inputs examined for mistakes, counting from the start of the run. */
 const EXAMINED_INPUTS = 1000;
@@ -159,5 +161,5 @@ function find(value: unknown, matches: (part: unknown) => boolean): unknown {
  */
 function nameOf(value: object): string {
   const name = value.constructor?.name;
-  return name === undefined || name === 'Object' ? printJson(value).slice(0, 80) : name;
+  return name === undefined || name === 'Object' ? truncate(masked(printJson(value)), 80) : name;
 }

@@ -3,6 +3,7 @@ import { EnvironmentError } from '../../errors.ts';
 import type { Node } from '../../runtime.ts';
 import type { DriveRequest } from '../request.ts';
 import { explain, withTimeout } from '../timeout.ts';
+import { masked } from '../../support/secrets.ts';
 
 const timeoutMs = 5000;
 const MAX_LENGTH = 80;
@@ -76,7 +77,7 @@ async function reportedVersion(
       signal,
       async (limit) => (await system.version?.(node, { settings, time, signal: limit })) ?? fallback,
     );
-    return version === undefined ? undefined : escapeControls(version.trim()).slice(0, MAX_LENGTH);
+    return version === undefined ? undefined : escapeControls(masked(version.trim())).slice(0, MAX_LENGTH);
   } catch (error) {
     signal.throwIfAborted();
     log({ node: node.name, message: 'its version is unknown', reason: explain(error) });

@@ -7,6 +7,7 @@ import type { AssertionLine } from '../../runtime.ts';
 import { printableLine } from '../../support/last-output.ts';
 import type { Time, TimerHandle } from '../../time.ts';
 import { ignoringFullDisk } from '../../record/full-disk.ts';
+import { truncate } from '../../support/truncate.ts';
 
 export interface Assertion {
   readonly message: string;
@@ -54,7 +55,7 @@ export function parseLine(text: string): Assertion | 'setup' | undefined {
   const { file, begin_line: number } = Object(fields['location']) as Record<string, unknown>;
   const json = JSON.stringify(details ?? {});
   return {
-    message: message.slice(0, MAX_MESSAGE),
+    message: truncate(message, MAX_MESSAGE),
     kind: type === 'sometimes' || (type === 'reachability' && mustHit) ? 'sometimes' : 'always',
     // For reachability assertions, the SDKs disagree on the value of `condition`, so `must_hit` is used instead.
     holds: hit ? ((type === 'reachability' ? mustHit : condition) as boolean) : undefined,

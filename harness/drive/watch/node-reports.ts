@@ -7,6 +7,8 @@ import { collectBatches, type BatchCollection } from './collect-batches.ts';
 import type { Readiness } from '../start/ready.ts';
 import { messageOf } from '../timeout.ts';
 import { asQuote, explained, phrase, type Explained } from 'knossos-js/results';
+import { truncate } from '../../support/truncate.ts';
+import { masked } from '../../support/secrets.ts';
 
 /** At most this many contradictions of each kind are recorded. More would add no information. */
 const MAX_PER_KIND = 3;
@@ -78,7 +80,7 @@ export class NodeReports {
       kind: 'node error',
       ...explained(phrase`${node} threw an error: ${asQuote(first)}`),
       nodes: [node],
-      details: report.error.slice(0, MAX_ERROR_LENGTH),
+      details: truncate(masked(report.error), MAX_ERROR_LENGTH),
     };
   }
 
