@@ -23,6 +23,8 @@ export default replicatedSystem<Gtids>({
       mysqlx: 'OFF',
       // Use a small redo log, because Labrys keeps the nodes' data directories after a violation.
       innodb_redo_log_capacity: '16M',
+      // With the default, O_DIRECT, the doublewrite files are not synced, so a power failure can tear both copies of a page.
+      innodb_flush_method: 'fsync',
       gtid_mode: 'ON',
       enforce_gtid_consistency: 'ON',
       // Without this, a replica stops for good if a power failure has damaged its relay log.

@@ -64,4 +64,14 @@ export const known: readonly KnownProblem[] = [
       printed: ['Distributed recovery will transfer data'],
     },
   },
+  {
+    signature: STAYS_DOWN,
+    reason:
+      'A server that rejoins before the group has expelled its previous process may never begin to catch up.',
+    issue: 'docker/products/mysql/README.md#behavior-to-be-aware-of',
+    when: {
+      message: ['cannot be used on the current member state'],
+      printed: ['Old incarnation found while trying to add node'],
+    },
+  },
 ];

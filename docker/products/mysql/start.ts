@@ -52,6 +52,8 @@ export function filesOf(
     mysqlx: 'OFF',
     ...Object.fromEntries([redoLogOf({ options })]),
     innodb_buffer_pool_size: '64M',
+    // With the default, O_DIRECT, the doublewrite files are not synced, so a power failure can tear both copies of a page.
+    innodb_flush_method: 'fsync',
     ...(versions.isBefore({ options }, '8.0.21') && { binlog_checksum: 'NONE' }),
     gtid_mode: 'ON',
     enforce_gtid_consistency: 'ON',
