@@ -1,6 +1,5 @@
 /** Describes the error messages in a history, for the driver that writes them and the code that reads them. */
 import { AFTERMATH_NS } from 'knossos-js/authoring';
-import { MASKS } from './mask.ts';
 import { masked } from './secrets.ts';
 
 /** Returns for how many nanoseconds a fault excuses outages after its end in any case. That leaves room for two elections. */
@@ -42,21 +41,21 @@ export const soundsLikeDamage = (message: string): boolean =>
 export const wordingOf = (message: string): string => `${isNoAnswer(message)} ${soundsLikeDamage(message)}`;
 
 /**
- * Returns the line of a system file that makes this error and its like normal. Numbers other than statuses may vary. If
- * the message has secrets, the pattern describes its longest part without any, because it must match the unmasked text.
+ * Returns the line of a system file that makes this error and its like normal. Secrets, and numbers other than statuses,
+ * may vary.
  */
 export function declarationOf(message: string): string {
-  const parts = (masked(message).split('\n')[0] ?? '').split(MASKS);
-  const pattern = parts
-    .reduce((longest, part) => (part.length > longest.length ? part : longest))
-    .slice(0, 100)
+  // The punctuation around a mask goes too, or else the pattern would look like a password and be masked again.
+  const line = masked(message).replaceAll(/[:=]?\[masked\d*\]@?/g, '\0');
+  const pattern = (line.slice(0, 100).split('\n')[0] ?? '')
     .split(/((?<=(?:returned|status|code|error:) )\d+)/)
     .map((part, i) =>
       i % 2 === 1
         ? part
         : part
             .replaceAll(/[$()*+./?[\\\]^{|}]/g, '\\$&')
-            .replaceAll(NUMBER_OR_ID, (one) => (/\D/.test(one) ? '[\\w-]+' : '\\d+')),
+            .replaceAll(NUMBER_OR_ID, (one) => (/\D/.test(one) ? '[\\w-]+' : '\\d+'))
+            .replaceAll('\0', '.+'),
     );
   return `\`expectedErrors: [/${pattern.join('')}/]\``;
 }

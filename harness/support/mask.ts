@@ -2,13 +2,12 @@
 
 /** The text that replaces a secret. In a history, the closing bracket is preceded by a number. */
 export const MASK = '[masked]';
-/** Matches the masks in a text, with or without a number. */
-export const MASKS: RegExp = /\[masked\d*\]/g;
+const MASKS = /\[masked\d*\]/g;
 
 /** Shorter values are never masked, because they occur everywhere by chance. */
 const LEAST_LENGTH = 4;
-/** Matches a value that could be an ordinary word, identifier or number, so that it may occur in a text by chance. */
-const PLAIN = /^([A-Z]?[a-z]{1,12}|(?=.{1,12}$)[a-z]+(_[a-z]+|[A-Z][a-z]+){1,2}|[^A-Za-z]{1,11})$/;
+/** Matches a value that could be an ordinary word or number, so that it may occur in a text by chance. */
+const PLAIN = /^([A-Z]?[a-z]{1,12}|[^A-Za-z]{1,11})$/;
 /** Matches values that are so short or so common that they mean something else in most places. */
 const COMMON =
   /^(.{1,5}|[a-z]{6}|\d{6}|password|postgres|example|default|enabled|disabled|required|violation|undecided|could-not-run)$/i;

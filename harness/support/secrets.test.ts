@@ -39,16 +39,14 @@ test('no part of a secret remains in text that is derived from a message', () =>
   // The advice must work on the message that the client throws, whether it was derived from that or from the history.
   for (const text of [message, masked(message)]) {
     const [, pattern = ''] = /\[\/(.+)\/\]/.exec(masked(declarationOf(text))) ?? [];
-    expect([pattern.length > 10, new RegExp(pattern).test(message)]).toEqual([true, true]);
+    const matches = [message, message.replace('tries', 'other')].map((one) => new RegExp(pattern).test(one));
+    expect(matches).toEqual([true, false]);
   }
 });
 
-test('a secret that is a short identifier is masked in prose, but not in the data that a checker reads', () => {
-  addVariables({ PARTITION_KEY: 'tenant_id' });
-  expect([masked('no tenant_id'), new HistoryMask().value('{"tenant_id":6}')]).toEqual([
-    'no [masked]',
-    '{"tenant_id":6}',
-  ]);
+test('a password that looks like an identifier is masked in data, but the name of a field is not', () => {
+  addVariables({ PARTITION_KEY: 'tenant_id', SIGNING_KEY: 'blueWalrus' });
+  expect(new HistoryMask().value('{"tenant_id":"blueWalrus"}')).toBe('{"tenant_id":"[masked1]"}');
 });
 
 test('paths, commits and ordinary settings are not secrets', () => {

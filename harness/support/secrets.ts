@@ -34,6 +34,8 @@ const SECRET_FLAG = new RegExp(String.raw`^--[\w.-]{0,60}${SETTING}(?:=(.*))?$`,
 /** Matches the names of options that hold a secret unless their value is a word or a number, as in `shard-key=id`. */
 const KEY_OPTION = /(key|salt|pepper|cookie)$/i;
 const WORDS = /^([a-z]+|\d+)([A-Z][a-z]+|[_.-]([a-z]+|\d+))*$/;
+/** Matches variables that name a field if their value consists of words, as in `PARTITION_KEY=user_id`. */
+const FIELD_KEY = /(partition|shard|sharding|sort|primary|foreign|range|routing)[_.-]?key$/i;
 /** Matches the value of such a setting in a command, a configuration file or a connection string. */
 const SECRET_SETTING = new RegExp(
   String.raw`(?:${SETTING}["']?[ \t]*[=:][ \t]*|(?:--|^[ \t]*)[\w.-]{0,60}${SETTING}[ \t]+)(?:"([^"\n]+)"|'([^'\n]+)'|([^\s"'$=:-][^\s"';&]*))`,
@@ -103,7 +105,7 @@ export function addEnvironment(): void {
 export function addVariables(variables: Variables): void {
   for (const [name, value] of Object.entries(variables)) {
     if (value === undefined || secrets.has(value) || OF_MACHINE.test(name) || OF_PROJECT.test(name)) continue;
-    if (!isSecret(name, value) || isPath(value)) continue;
+    if (!isSecret(name, value) || isPath(value) || (FIELD_KEY.test(name) && WORDS.test(value))) continue;
     // The second form is the account in a string such as `user:password@tcp(db:3306)/shop`.
     addSecrets([value, /^[\w.-]+:(?!\/\/)(\S+)@/.exec(value)?.[1]]);
     addSettings(value);
