@@ -131,19 +131,25 @@ function* strayTexts(
   name: number,
   form: Form,
 ): Generator<MalformedOperation> {
-  const texts: (readonly [id: number, text: string])[] = [];
-  let [hasNonText, hasNonSentence] = [false, false];
-  for (let id = 0; id < length; id++) {
-    if (f[id] !== name || outcome[id] !== OK) continue;
-    const result = decode(output[id], values);
-    if (result === false) continue;
-    if (typeof result !== 'string') hasNonText ||= !isMissing(result);
-    else if (!isStatus(result) && form.matches(result)) texts.push([id, result]);
-    hasNonSentence ||= !isSentence(result);
+  function* results(): Generator<readonly [id: number, result: unknown]> {
+    for (let id = 0; id < length; id++)
+      if (f[id] === name && outcome[id] === OK) yield [id, decode(output[id], values)];
   }
-  for (const [id, found] of texts)
+  let [hasText, hasSentence, hasNonText, hasNonSentence] = [false, false, false, false];
+  for (const [, result] of results()) {
+    if (result === false) continue;
+    if (typeof result === 'string') hasText = true;
+    else hasNonText ||= !isMissing(result);
+    if (isSentence(result)) hasSentence = true;
+    else hasNonSentence = true;
+  }
+  if (!(hasText && hasNonText) && !(hasSentence && hasNonSentence)) return;
+  for (const [id, found] of results()) {
+    // Large integers are often written as text.
+    if (typeof found !== 'string' || isStatus(found) || /^\d+$/.test(found) || !form.matches(found)) continue;
     if (isSentence(found) ? hasNonSentence : hasNonText)
       yield { id, at: 'return', expected: 'a result of the same form as the other results', found };
+  }
 }
 
 const isSentence = (value: unknown): boolean => typeof value === 'string' && value.includes(' ');

@@ -207,11 +207,15 @@ test.each([
   ['2', '1', 'violation'],
   ['1', '2', 'pass'],
   ['"2"', '"1"', 'refused'],
+  ['"1"', '"2"', 'pass'],
+  ['"3fa9c1d2"', '"48213907"', 'pass'],
   ['{:token 2}', '{:token "1"}', 'refused'],
 ])('a lock that returns the token %s and then %s: %s', async (first, second, verdict) => {
   const hold = (token: string): string =>
     `[0 :invoke :acquire nil] [0 :ok :acquire ${token}] [0 :invoke :release nil] [0 :ok :release nil]\n`;
   expect(await judge(hold(first) + hold(second), 'lock')).toBe(verdict);
+  // The guessed model does not check tokens, so it must not be used if they go back.
+  expect(await judge(hold(first) + hold(second))).toBe(verdict === 'pass' ? verdict : 'refused');
 });
 
 const txn = (process: number, input: string, output: string): string =>

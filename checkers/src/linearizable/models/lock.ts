@@ -1,8 +1,8 @@
 import { ILLEGAL, type KnownModel } from '../../model.ts';
 import { countsNothing, SUCCESS } from '../../forms.ts';
-import type { Form, MalformedOperation } from '../../checker-description.ts';
+import type { MalformedOperation } from '../../checker-description.ts';
 import type { History, Operation } from '../../history.ts';
-import { decode } from '../../history/values.ts';
+import { canonical, decode } from '../../history/values.ts';
 
 export type LockOps = {
   /**
@@ -39,16 +39,34 @@ function inPlaceOfToken(output: unknown): unknown {
   );
 }
 
-/** The result of an acquire. A token that is written as text would go unchecked, so it is malformed. */
-const GRANT: Form = {
-  ...SUCCESS,
-  matches(value) {
-    const token = inPlaceOfToken(value);
-    const isUnreadable = typeof token === 'string' ? /^-?\d+$/.test(token) : Number.isNaN(token);
-    return !isUnreadable && SUCCESS.matches(value);
-  },
-  description: 'true, false or a fencing token that is a number',
-};
+/**
+ * Yields each acquire that returned a smaller fencing token than the previous one had, together with that one. Tokens
+ * that are written as text count too, unless some of the texts are not numbers. The search takes linear time.
+ */
+export function* tokensThatGoBack(history: History): Generator<readonly [Operation, Operation]> {
+  const acquires = Iterator.from(history)
+    .filter(({ f, input, output }) => f === 'acquire' && canonical(input) !== canonical(output))
+    .map((operation) => ({ operation, found: inPlaceOfToken(operation.output) }))
+    .toArray();
+  const readsText = acquires.every(({ found }) => typeof found !== 'string' || /^\d+$/.test(found));
+  const last = new Map<unknown, { readonly operation: Operation; readonly token: number | bigint }>();
+  for (const { operation, found } of acquires) {
+    const token = typeof found === 'string' && readsText ? BigInt(found) : fencingToken(operation.output);
+    if (token === undefined) continue;
+    const before = last.get(operation.key);
+    if (before && before.operation.return < operation.call && token < before.token)
+      yield [operation, before.operation];
+    last.set(operation.key, { operation, token });
+  }
+}
+
+/** Yields the tokens that seem to go back, but that the model would overlook because they are written as text. */
+function* unreadTokens(history: History): Generator<MalformedOperation> {
+  for (const pair of tokensThatGoBack(history))
+    for (const { id, output } of pair)
+      if (fencingToken(output) === undefined)
+        yield { id, at: 'return', expected: 'a fencing token that is a number', found: output };
+}
 
 /**
  * Yields the operations that returned a count of 0, if others of the same name returned something like 1 or `true`, and
@@ -70,8 +88,11 @@ export function* zerosAsAnswers({ f, output, values }: History): Generator<Malfo
 export const lock: KnownModel<LockOps, LockState> = {
   name: 'lock',
   description: {
-    operations: { acquire: { output: GRANT }, release: { output: SUCCESS } },
-    findMalformed: zerosAsAnswers,
+    operations: { acquire: { output: SUCCESS }, release: { output: SUCCESS } },
+    *findMalformed(history) {
+      yield* zerosAsAnswers(history);
+      yield* unreadTokens(history);
+    },
   },
   initial: { holder: undefined, token: -Infinity },
   step({ holder, token }, op) {

@@ -2,9 +2,8 @@ import { ILLEGAL, type KnownModel } from '../../model.ts';
 import { registerClosure } from './register-closure.ts';
 import { SUCCESS } from '../../forms.ts';
 import { having, type MalformedOperation } from '../../checker-description.ts';
-import type { History, Operation } from '../../history.ts';
-import { canonical } from '../../history/values.ts';
-import { fencingToken, zerosAsAnswers } from './lock.ts';
+import type { History } from '../../history.ts';
+import { tokensThatGoBack, zerosAsAnswers } from './lock.ts';
 
 export type MutexOps = {
   /**
@@ -47,20 +46,12 @@ export const mutex: KnownModel<MutexOps, boolean> = {
  * model would overlook that violation, so it is unsuitable for such a history. The search takes linear time.
  */
 function tokenThatGoesBack(history: History): MalformedOperation | undefined {
-  const last = new Map<unknown, Operation>();
-  for (const operation of history) {
-    const { id, f, key, input, output, call } = operation;
-    const token = f === 'acquire' ? fencingToken(output) : undefined;
-    if (token === undefined || canonical(input) === canonical(output)) continue;
-    const before = last.get(key);
-    if (before && before.return < call && token < (fencingToken(before.output) ?? token))
-      return {
-        id,
-        at: 'return',
-        expected: 'no fencing token (only the lock model checks tokens)',
-        found: output,
-      };
-    last.set(key, operation);
-  }
+  for (const [{ id, output }] of tokensThatGoBack(history))
+    return {
+      id,
+      at: 'return',
+      expected: 'no fencing token (only the lock model checks tokens)',
+      found: output,
+    };
   return undefined;
 }
