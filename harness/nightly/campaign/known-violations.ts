@@ -1,4 +1,5 @@
 import { covers, hasExpired, type KnownEntry } from '../../known-problem.ts';
+import type { Symptom } from '../../record/result.ts';
 import { isViolation, standingOf } from '../../record/signature.ts';
 import { hardestOf, type Absence } from '../../report/trend/absence.ts';
 import type { SignatureState } from '../../report/trend/signature-states.ts';
@@ -34,13 +35,13 @@ export const allSignaturesOf = ({ signatures = [], symptoms = [] }: TrendLine): 
   ...symptoms.map(({ name }) => name).filter((name) => !isViolation(name)),
 ];
 
-/** Returns whether a run has a symptom with an entry's signature that is not known as some other problem. */
+/** Returns whether a run has a symptom with an entry's signature that may be the entry's problem. */
 const shows = (line: TrendLine, entry: KnownEntry): boolean =>
   allSignaturesOf(line).some((found) => {
     const symptoms = line.symptoms?.filter(({ name }) => name === found) ?? [];
-    const isOther =
-      symptoms.length > 0 && symptoms.every(({ known }) => known && known.reason !== entry.reason);
-    return covers(entry, found) && !(entry.when && isOther);
+    const isOther = ({ known }: Symptom): boolean =>
+      known ? known.reason !== entry.reason : line.unmatchedProblems?.includes(entry.reason) === true;
+    return covers(entry, found) && !(entry.when && symptoms.length > 0 && symptoms.every(isOther));
   });
 
 /** Returns the state of each known violation after the nightly run with the given plan. */
@@ -68,7 +69,8 @@ export function knownStatus(
     if (open.length > 0) return { entry, state: 'absent', absence: hardestOf(open) };
     if (shard !== undefined) return { entry, state: 'absent' };
     // If the known problem has appeared since, the fix concerns another bug with the same signature.
-    if (!covered.some(({ last }) => last.night === shown.at(-1)?.night)) return { entry, state: 'absent' };
+    if (!covered.some(({ last }) => last.night === shown.at(-1)?.night && shows(last, entry)))
+      return { entry, state: 'absent' };
     return { entry, state: 'fixed', absence: hardestOf(covered.flatMap(({ fixed }) => fixed ?? [])) };
   });
 }

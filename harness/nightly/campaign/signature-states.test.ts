@@ -163,6 +163,33 @@ test.each([
   expect([states[0]?.kind, known[0]?.state]).toEqual([kind, state]);
 });
 
+test.each([
+  [["A1 A1'", 'p1 p10-19', "p2 p2'"], 'A new 0-0'],
+  [["A1 A1'", 'p1 p10-19', "p2 A1'"], 'A again 2-1'],
+])('a test that missed a night still has its violation: %j', (nights, states) => {
+  expect(kinds(linesOf(nights))).toBe(states);
+});
+
+test('the fix of another bug with its signature does not make a known problem count as fixed', () => {
+  const { states, known } = campaignOf(withKnownInSecond(["A1 A1'", "p1 p10-19 p2'"]), {
+    format: 'labrys/night@1',
+    night: '2026-10-01T00-00-1',
+    tests: ['first', 'second'].map((name) => ({ test: name, shard: 1 })),
+    known: [{ signature: 'A', reason: 'slow disks', when: { after: ['slow-disk'] } }],
+  });
+  expect([states[0]?.kind, known[0]?.state]).toEqual(['fixed', 'absent']);
+});
+
+test('a violation that turns out to be known in one test remains unfixed in another', () => {
+  const known = { reason: 'slow disks', source: 'system' } as const;
+  const lines = linesOf(["A1 A1'", "A1 p2'"]).map((line, i) => ({
+    ...line,
+    ...(i < 2 && { symptoms: [{ name: 'A' }], unmatchedProblems: [known.reason] }),
+    ...(i === 2 && { symptoms: [{ name: 'A', known }] }),
+  }));
+  expect(campaignOf(lines).tests.map(({ change }) => change?.kind)).toEqual(['not seen', 'known']);
+});
+
 test('the headline counts the violations of one test separately, as a notification does', () => {
   expect(headlineOf(campaignOf(linesOf(['A1 BC2']))).text).toMatch(/^2 new violations/);
 });

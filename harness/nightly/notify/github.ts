@@ -50,7 +50,8 @@ export function github(env: EnvironmentVariables, print: (line: string) => void)
     });
     issues.push({ number, labels, state: 'open', body });
     print(`GitHub: opened issue ${number}, ${notice.signature}`);
-    if (labels.length === 0)
+    // If a late notice failed here, it would be sent again, and open another issue every night.
+    if (labels.length === 0 && !notice.isLate)
       throw new Error(
         `the token is not allowed to set the label "${LABEL}", which Labrys needs to find issue ${number} again`,
       );
@@ -60,23 +61,22 @@ export function github(env: EnvironmentVariables, print: (line: string) => void)
     if (assignees.length > 0) await call('POST', `/${number}/assignees`, { assignees });
   }
 
-  async function update(issue: Issue, notice: Notice, marker: string): Promise<void> {
-    const { number, state, body } = issue;
+  async function update({ number, state, body }: Issue, notice: Notice, marker: string): Promise<void> {
     const next = notice.kind === 'fixed' ? 'closed' : 'open';
     await call('POST', `/${number}/comments`, { body: textOf(notice, web, state === 'closed') });
-    const changes = { state: next, body: body?.replace(MARKER, marker) };
-    await call('PATCH', `/${number}`, changes);
-    Object.assign(issue, changes);
+    await call('PATCH', `/${number}`, { state: next, body: body?.replace(MARKER, marker) });
     const done = next === state ? 'commented on' : next === 'open' ? 'reopened' : 'closed';
     print(`GitHub: ${done} issue ${number}, ${notice.signature}`);
   }
 
-  /** Sends one notice, and keeps `issues` up to date, because a later notice may concern the same issue. */
+  /** Sends one notice. A new issue is added to `issues`, because the next notice may concern it too. */
   async function send(notice: Notice, issues: Issue[]): Promise<void> {
     const id = hash(notice.signature);
     const marker = `<!-- labrys ${id} ${hash(`${notice.kind === 'fixed'} ${notice.run}`)} -->`;
     const issue = issues.find(({ body }) => MARKER.exec(body ?? '')?.[1] === id);
     if (issue === undefined) return notice.kind === 'fixed' ? undefined : open(notice, marker, issues);
+    // An existing issue may be ahead of a late notice, and the current notices keep it up to date.
+    if (notice.isLate) return;
     // Do not reopen an issue that a person has closed as not planned or as a duplicate.
     const isDismissed = issue.state_reason === 'not_planned' || issue.state_reason === 'duplicate';
     const staysClosed = issue.state === 'closed' && (notice.kind === 'fixed' || isDismissed);

@@ -25,6 +25,8 @@ export interface Notice {
    * nightly run. Notices without a change are used only to keep an issue tracker up to date.
    */
   readonly isChange: boolean;
+  /** True if an earlier nightly run should have sent the notice. */
+  readonly isLate?: true;
   /** The signature of the violation, or one of the placeholders {@link NOT_RUN} and {@link MISSED}. */
   readonly signature: string;
   /**
@@ -111,7 +113,8 @@ export function unsentOf(
       tests: [],
       known: known.map(({ entry }) => entry),
     });
-    return [line, noticesOf(then, addresses).filter((notice) => notice.isChange && notice.run === run)];
+    const notices = noticesOf(then, addresses).filter((notice) => notice.isChange && notice.run === run);
+    return [line, notices.map((notice) => ({ ...notice, isLate: true }))];
   });
 }
 

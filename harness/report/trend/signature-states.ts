@@ -64,14 +64,22 @@ export function signatureStates(
   const byNight = Map.groupBy(lines, ({ night }) => night);
   const ordered = nights.map((night) => Map.groupBy(byNight.get(night) ?? [], ({ test }) => test));
   for (const test of planned) ordered.at(-1)?.getOrInsert(test, []);
+  const lastNights = new Map(
+    ordered.flatMap((night, index) => [...night.keys()].map((test) => [test, index])),
+  );
   const signatures = new Set(lines.flatMap((line) => line.signatures ?? []));
-  return [...signatures].toSorted().flatMap((signature) => follow(signature, ordered) ?? []);
+  return [...signatures].toSorted().flatMap((signature) => follow(signature, ordered, lastNights) ?? []);
 }
 
 /** The runs that belong to one nightly run, grouped by test. */
 type NightRuns = ReadonlyMap<string, readonly TrendLine[]>;
 
-function follow(signature: string, nights: readonly NightRuns[]): SignatureState | undefined {
+/** @param lastNights the index of the last night of each test, after which it is no longer run */
+function follow(
+  signature: string,
+  nights: readonly NightRuns[],
+  lastNights: ReadonlyMap<string, number>,
+): SignatureState | undefined {
   const open = new Map<string, Tally>();
   let state: Omit<SignatureState, 'signature' | 'open' | 'runs'> | undefined;
   const used: TrendLine[] = [];
@@ -102,9 +110,12 @@ function follow(signature: string, nights: readonly NightRuns[]): SignatureState
       confirmed = { line: runs.at(-1) as TrendLine, fixed: tally.absence };
     }
     // Another test may show a known problem with this signature, which says nothing about an unfixed violation.
-    const unfixed = state?.kind === 'fixed' ? undefined : state?.last;
+    const unfixed = [
+      state?.kind === 'fixed' ? undefined : state?.last,
+      ...open.values().map(({ absence }) => absence.last),
+    ];
     const line = bestExample(
-      showing.filter((one) => showsAgain(one, signature, unfixed)),
+      showing.filter((one) => unfixed.every((last) => showsAgain(one, signature, last))),
       signature,
     );
     if (line !== undefined) {
@@ -115,7 +126,7 @@ function follow(signature: string, nights: readonly NightRuns[]): SignatureState
     } else if (
       state !== undefined &&
       confirmed !== undefined &&
-      !absences().some(({ last }) => night.has(last.test))
+      !absences().some(({ last }) => (lastNights.get(last.test) as number) >= index)
     ) {
       state = { ...state, kind: 'fixed', ...confirmed };
       open.clear();
