@@ -11,8 +11,22 @@ const TWO_TIMELINES = {
   issue: 'https://github.com/patroni/patroni/pull/2689',
 };
 
+const INTERRUPTED_REWIND = {
+  reason:
+    'If the primary fails while a former primary is being rewound, Patroni keeps the half-copied files, and the server cannot start.',
+  issue: 'docker/products/patroni/README.md#known-problems',
+};
+/** Patroni prints this if `pg_rewind` has lost its connection after it began to replace files. */
+const LOST_SOURCE = 'unexpected result while fetching remote files';
+
 export const known: readonly KnownProblem[] = [
   ...serverProblems,
+  {
+    signature: EXITS,
+    ...INTERRUPTED_REWIND,
+    when: { versions: ['3.0.2'], printed: [LOST_SOURCE], message: ['read 0 of'] },
+  },
+  { signature: NO_RECOVERY, ...INTERRUPTED_REWIND, when: { versions: ['3.0.2'], printed: [LOST_SOURCE] } },
   {
     signature: STALE_READS,
     reason:
