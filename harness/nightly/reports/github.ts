@@ -5,7 +5,7 @@ import { nightInMarkdown } from './markdown.ts';
 import { isFresh, ranLast, type Campaign } from '../campaign/campaign.ts';
 import { sentenceOf, shortName } from './sentences.ts';
 import { codeBlock } from '../notify/messages.ts';
-import { reproduction } from './terminal.ts';
+import { isExpected, reproduction } from './terminal.ts';
 
 /**
  * Returns the job summary, which describes the nightly run in Markdown and shows how to reproduce its first few new
@@ -28,9 +28,7 @@ const MAX_ANNOTATIONS = 9;
  * violations come first.
  */
 export function annotations(campaign: Campaign): string {
-  const failed = ranLast(campaign).filter(({ change }) =>
-    /^(new|returned|missed|still|could-not-run|undecided)$/.test(change?.kind ?? ''),
-  );
+  const failed = ranLast(campaign).filter((test) => !isExpected(test));
   const lines = failed.slice(0, MAX_ANNOTATIONS).map((test) => {
     const title = `${test.change?.kind}: ${shortName(test.test)}`;
     return `::error title=${escapeData(title).replaceAll(':', '%3A').replaceAll(',', '%2C')}::${escapeData(sentenceOf(test, campaign))}\n`;

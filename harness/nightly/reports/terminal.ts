@@ -84,7 +84,8 @@ export function nightAsJson({ campaign, exitCode, night }: NightResult): object 
   return { sentence: headlineOf(campaign).text, exitCode, night, runs, missing: campaign.missing, known };
 }
 
-const isExpected = ({ change }: CampaignTest): boolean =>
+/** Returns whether a test had the expected result in the latest nightly run. */
+export const isExpected = ({ change }: CampaignTest): boolean =>
   !/^(new|returned|still|missed|undecided|could-not-run)$/.test(change?.kind ?? '');
 
 /**

@@ -63,10 +63,10 @@ export function signatureStates(
     .toSorted((a, b) => Number(a.test > b.test) - Number(a.test < b.test));
   const byNight = Map.groupBy(lines, ({ night }) => night);
   const ordered = nights.map((night) => Map.groupBy(byNight.get(night) ?? [], ({ test }) => test));
-  for (const test of planned) ordered.at(-1)?.getOrInsert(test, []);
   const lastNights = new Map(
     ordered.flatMap((night, index) => [...night.keys()].map((test) => [test, index])),
   );
+  for (const test of planned) lastNights.set(test, nights.length - 1);
   const signatures = new Set(lines.flatMap((line) => line.signatures ?? []));
   return [...signatures].toSorted().flatMap((signature) => follow(signature, ordered, lastNights) ?? []);
 }
