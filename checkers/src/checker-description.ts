@@ -89,7 +89,8 @@ export interface Form {
   readonly description: string;
   /**
    * True if almost any text matches, although it may be an error message. A text is then malformed if other results of
-   * the operation are not texts, and so is a text of several words if others are not.
+   * the operation are not texts, and so is a text of several words if others are not. Digits and statuses such as
+   * `OK` are exempt.
    */
   readonly isUniform?: true;
 }

@@ -21,8 +21,8 @@ import { phrase } from '../../phrase.ts';
  * ```
  *
  * The checker is based on Jepsen's unique-ids checker. Ids may be any values except `null`, and are compared as JSON.
- * A text among ids of other types is malformed, because it may be an error message. If the results are lists of
- * different lengths, each is treated as a batch of ids. It runs in linear time.
+ * Among ids of other types, a text that is not a number is malformed, because it may be an error message. If the
+ * results are lists of different lengths, each is treated as a batch of ids. It runs in linear time.
  */
 export function uniqueIds(): Checker {
   return defineChecker({

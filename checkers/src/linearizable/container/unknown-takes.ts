@@ -49,7 +49,7 @@ export interface Deadlines {
  */
 const ATTEMPTS_MAX = 40;
 
-/** Limits the number of cases that are distinguished, multiplied by the number of operations in the history. */
+/** The maximum number of cases to try, multiplied by the number of operations in the history. */
 const CASE_OPERATIONS_MAX = 200_000;
 
 /**
