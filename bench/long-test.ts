@@ -4,8 +4,9 @@
  *
  * - `memory` runs one test of that many million operations, with a stale read near its end. It prints the peak memory
  *   and the processor time of the load, the check and the report, and requires that the stale read is the violation.
- * - `watching` alternates between tests with and without the checks during the run. It compares the operations per second
- *   of processor time, the peak memory during the load, and the longest latency.
+ * - `watching` runs a test with the checks during the run, and one without them. It compares the operations per second
+ *   of processor time, the peak memory, and the longest latency. The two tests run at the same time in separate processes,
+ *   because the speed of a shared machine varies by more than the checks cost.
  *
  *     node bench/long-test.ts [memory|watching] [millions] [results directory]
  */
@@ -20,7 +21,7 @@ import { runTest } from '../harness/run/run-test.ts';
 import type { AnyWorkload } from '../harness/workload.ts';
 import { stale } from './in-process/system.ts';
 
-const [measured, millions = '2', kept = '', kind] = process.argv.slice(2);
+const [measured, millions = '10', kept = '', kind] = process.argv.slice(2);
 const operations = Number(millions) * 1e6;
 const ROUNDS = 3;
 
@@ -101,7 +102,7 @@ if (kind !== undefined) {
       console.log(`until the end of the ${step}: ${Math.round(seconds)} s, at most ${megabytes} MB`);
   }
   for (let round = 0; measured !== 'memory' && round < ROUNDS; round++) {
-    const [watched, without] = [await inChild('watched'), await inChild('unwatched')];
+    const [watched, without] = await Promise.all([inChild('watched'), inChild('unwatched')]);
     const ratio = (of: (one: Measured) => number, unit: string): string =>
       `${Math.round(of(watched))} and ${Math.round(of(without))} ${unit} (${(of(watched) / of(without)).toFixed(2)} ×)`;
     console.log(
