@@ -131,6 +131,7 @@ function* strayTexts(
   name: number,
   form: Form,
 ): Generator<MalformedOperation> {
+  if (!values.some((value) => typeof value === 'string')) return;
   function* results(): Generator<readonly [id: number, result: unknown]> {
     for (let id = 0; id < length; id++)
       if (f[id] === name && outcome[id] === OK) yield [id, decode(output[id], values)];
