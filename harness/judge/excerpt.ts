@@ -89,16 +89,15 @@ export class Excerpts {
   /** The operations that have not ended or may still receive a late response, indexed by process. */
   readonly #open = new Map<number, Operation>();
   readonly #changed = new Set<Key>();
-  readonly #forgotten: Uint8Array;
+  /** The Bloom filter. Most tests are too short to need it, so it is allocated when the first update is evicted. */
+  #forgotten: Uint8Array | undefined;
   #added = 0;
   /** The index of the latest completion. */
   #latest = -1;
-  #hasForgotten = false;
   #isClosed = false;
 
   constructor(limits: Partial<ExcerptLimits> = {}) {
     this.#limits = { ...LIMITS, ...limits };
-    this.#forgotten = new Uint8Array(Math.ceil(this.#limits.filterBits / 8));
   }
 
   /** Wraps a recorder so that every operation it records is also added to the excerpts. */
@@ -213,7 +212,7 @@ export class Excerpts {
    * succeeded, which becomes a plain write.
    */
   #withoutForgottenCauses(operation: Operation): Operation | undefined {
-    if (!this.#hasForgotten) return operation;
+    if (!this.#forgotten) return operation;
     const { f, key, input, end } = operation;
     if (f === 'read') return this.#mayBeForgotten(entryOf(key, end?.output)) ? undefined : operation;
     if (f !== 'cas' || end?.type === 'fail') return operation;
@@ -238,7 +237,7 @@ export class Excerpts {
   }
 
   #forget({ f, key, input }: Pick<Operation, 'f' | 'key' | 'input'>): void {
-    this.#hasForgotten = true;
+    this.#forgotten ??= new Uint8Array(Math.ceil(this.#limits.filterBits / 8));
     const ofKey = hashOf(String(key));
     for (const entry of [ofKey, entryOf(key, f === 'cas' ? (input as readonly unknown[])[1] : input)]) {
       const bit = entry % this.#limits.filterBits;
@@ -248,7 +247,7 @@ export class Excerpts {
 
   #mayBeForgotten(entry: number): boolean {
     const bit = entry % this.#limits.filterBits;
-    return ((this.#forgotten[bit >>> 3] as number) & (1 << (bit & 7))) !== 0;
+    return ((this.#forgotten?.[bit >>> 3] ?? 0) & (1 << (bit & 7))) !== 0;
   }
 }
 
