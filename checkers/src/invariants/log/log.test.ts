@@ -213,6 +213,34 @@ test('logs are judged as by trying all orders', async () => {
   });
 });
 
+test('an explanation says that a client polled a value, or that none did, only if that is true', async () => {
+  await fc.assert(
+    fc.property(loads, async (load) => {
+      const { anomalies } = await log().check(tabulate(eventsOf(load)).history, unlimited());
+      const pollsOf = (value: string): readonly Call[] =>
+        load.calls.filter(
+          ({ outcome, polled }) => outcome === 'ok' && polled?.some(([, one]) => one === Number(value)),
+        );
+      for (const { explanation, impossible } of anomalies) {
+        const [, early] = /polled (\d+) from log x before/.exec(explanation) ?? [];
+        const [, lost] = /no client polled (\d+),/.exec(explanation) ?? [];
+        if (early) expect(pollsOf(early), explanation).toContain(load.calls[impossible as number]);
+        if (lost) expect(pollsOf(lost), explanation).toEqual([]);
+      }
+    }),
+    { numRuns: runs(1000) },
+  );
+});
+
+test('replicas that have diverged are not accused of a read from the future', async () => {
+  const { history } = readHistory(`
+[0 :invoke :append 1] [0 :ok :append 1] [0 :invoke :append 2] [0 :ok :append 2]
+[1 :invoke :read nil] [2 :invoke :read nil] [2 :ok :read [1 2]]
+[0 :invoke :append 3] [0 :ok :append 3] [1 :ok :read [2 3]]`);
+  const { anomalies } = await log().check(history, unlimited());
+  expect(anomalies.map(({ kind }) => kind)).toEqual(['inconsistent offset']);
+});
+
 /** Builds a history in which client 0 sends 5, 6 and 7, leaving offset 2 unused, and then client 1 polls. */
 const edn = (polled: string, sent = '[1 6]'): string => `
 {:process 0 :type :invoke :f :send :value [[:send 1 5]]}

@@ -376,15 +376,21 @@ function judgeLog(
     found.set(kind, { ...anomaly(kind, operations, explanation), key, offsets, ...impossible });
   };
   const places = new Map<Offset, Place>();
-  const place = (op: Operation, { offset, value }: Entry): Place => {
+  /** The values that were shown at an offset that another value had taken. */
+  const displaced = new Set<string>();
+  /** Returns the entry that an operation shows. If the offset holds another value, the operation says nothing about that. */
+  const place = (op: Operation, { offset, value }: Entry): Place | undefined => {
     const known = places.get(offset as Offset);
-    if (known && canonical(known.value) !== canonical(value))
+    if (known && canonical(known.value) !== canonical(value)) {
+      displaced.add(canonical(value));
       report(
         'inconsistent offset',
         ['offsets', known],
         [known.shownBy, op],
         `${subject(known.shownBy)} saw ${print(known.value)} at offset ${offset} of log ${key}, but ${clientName(op)} saw ${print(value)} there.`,
       );
+      return undefined;
+    }
     const entry = known ?? { offset: offset as Offset, value, shownBy: op };
     places.set(entry.offset, entry);
     return entry;
@@ -392,6 +398,7 @@ function judgeLog(
   for (const { op, entries, isFromBeginning } of polls) {
     for (const entry of entries) {
       const at = place(op, entry);
+      if (!at) continue;
       if (!at.seenBy || op.return < at.seenBy.return) at.seenBy = op;
       if (!isPollMissing) at.reachedBy = at.seenBy;
       else if (isFromBeginning) at.reachedBy ??= op;
@@ -403,9 +410,10 @@ function judgeLog(
     entry.send = send.op;
     placeOf.set(send, entry);
   };
-  for (const send of sends)
-    if (send.op.outcome === 'ok' && send.entry.offset !== undefined)
-      attribute(send, place(send.op, send.entry));
+  for (const send of sends) {
+    const at = send.op.outcome === 'ok' && send.entry.offset !== undefined && place(send.op, send.entry);
+    if (at) attribute(send, at);
+  }
 
   const { totals } = affected;
   totals['acknowledged entries'] += sends.filter(({ op }) => op.outcome === 'ok').length;
@@ -531,7 +539,7 @@ function judgeLog(
       (a, b) => (a && a.send.call > b.send.call ? a : b),
       undefined,
     );
-  const values = new Set(order.map(({ value }) => canonical(value)));
+  const values = new Set([...order.map(({ value }) => canonical(value)), ...displaced]);
   for (const send of sends) {
     const { op, entry } = send;
     if (op.outcome === 'ok' && entry.offset === undefined && !values.has(canonical(entry.value)))
