@@ -184,7 +184,15 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    signature: ['*/progress/a quorum stalled under clean failures', ...STAYS_DOWN],
+    // A read needs a consumer, and so the metadata. If only the reads fail, the server counts as left behind.
+    signature: [
+      ...kindsOf(
+        '*/progress',
+        'a quorum stalled under clean failures',
+        'a member was left behind under clean failures',
+      ),
+      ...STAYS_DOWN,
+    ],
     reason: 'A majority of the servers can keep voting without electing a leader for their metadata.',
     issue: 'https://github.com/nats-io/nats-server/issues/3943',
     when: {
