@@ -152,7 +152,7 @@ test('two holders of one lock both use it before any other process continues', (
 const PLAIN: Grant = [null, null];
 const SURVIVED = 'a lock or its fencing token survived a kill, unless the outage was longer than the leases';
 
-function hasSurvived(events: readonly object[], kills: NonNullable<RunSize['kills']>): boolean | undefined {
+function hasSurvived(events: readonly object[], kills: NonNullable<RunSize['kills']>) {
   const { history } = readJsonl<LockOps>(events.map((event) => `${JSON.stringify(event)}\n`).join(''));
   return lock.sometimes?.(lock.defaults, { nodes: 1, clients: 2, kills }, [])?.[SURVIVED]?.(history);
 }

@@ -68,7 +68,7 @@ test('a second node falls silent after the first, and both return together', () 
 });
 
 test('a node that only leaves itself out during its own silence has detected nothing', () => {
-  const detected = (observer: string): boolean | undefined => {
+  const detected = (observer: string) => {
     const events = [
       { type: 'invoke', f: 'silence', node: 'n1', value: 3000 },
       { type: 'ok', f: 'silence', node: 'n1' },

@@ -7,15 +7,15 @@ import { check, type Subject } from './check.ts';
 import type { Checked } from './checked.ts';
 import { endStateOf, type EndState } from './end-state.ts';
 import { isolatedWrites, type Health } from './health.ts';
-import { requiredEvents } from './statistics.ts';
+import { requiredEvents, type SeenEvents } from './statistics.ts';
 
 export interface PartToCheck {
   readonly path: string;
   readonly part: Part;
   readonly annotations: readonly Annotation[];
   readonly plan: Pick<Plan, 'nodes' | 'clients' | 'requires'>;
-  /** The required events that an earlier part has shown, and that need not be looked for again. */
-  readonly seen: readonly string[];
+  /** What the earlier parts have shown. An event that has occurred need not be looked for again. */
+  readonly seen: SeenEvents;
   /** The time limit for each checker, in milliseconds. */
   readonly ms: number;
   readonly memoryBytes: number;
@@ -27,8 +27,8 @@ export interface CheckedPart {
   readonly checks: readonly Checked[];
   readonly endState: EndState;
   readonly isolated: Health['isolated'];
-  /** The required events that this part or an earlier one shows. */
-  readonly seen: readonly string[];
+  /** What this part and the earlier ones show. */
+  readonly seen: SeenEvents;
 }
 
 export async function checkPart(subject: Subject, request: PartToCheck): Promise<CheckedPart> {
@@ -46,6 +46,11 @@ export async function checkPart(subject: Subject, request: PartToCheck): Promise
     checks,
     endState: endStateOf(history, workload.reads, phaseAnnotation(annotations, 'final')?.time ?? Infinity),
     isolated: isolatedWrites(history, annotations, faults, plan.nodes, workload.reads),
-    seen: events.flatMap(([what, occurred]) => (seen.includes(what) || occurred(history) ? what : [])),
+    seen: Object.fromEntries(
+      events.map(([what, occurred]) => {
+        const here = seen[what] === true || occurred(history);
+        return [what, here === 'not applicable' ? (seen[what] ?? here) : here];
+      }),
+    ),
   };
 }

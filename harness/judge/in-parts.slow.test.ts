@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { printEvent, readJsonl, type HistoryEvent, type ModelName, type Verdict } from 'knossos-js';
+import { FAIL } from 'knossos-js/results';
 import { expect, test } from 'vitest';
 import { registerHistory } from '../../checkers/src/testing/register-history.ts';
 import { simulatedTransactions } from '../../checkers/src/testing/transaction-history.ts';
@@ -17,6 +18,7 @@ import type { Division } from '../record/long/parts.ts';
 import { writeResult } from '../record/result-file.ts';
 import { reportPage } from '../report/page.ts';
 import { readRun } from '../report/run-files.ts';
+import { errors } from '../report/sections/errors.ts';
 import { runTest } from '../run/run-test.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { checkPart } from './check-part.ts';
@@ -47,11 +49,12 @@ async function bothWays(events: readonly Event[], workload: object, model: Model
   const read = readHistory(folder.path);
   const { verdict: whole } = await check(subject, 0, read, { ...limits, deadline: Date.now() + limits.ms });
   const long = (await scanHistory(path, { division, deadlineMs: 1000 })).long as LongHistory;
-  const plan = { nodes: ['n1'], clients: 4, requires: { okOperations: 1, faultsConfirmed: false } };
-  const { checks } = await checkInParts(long, [model], async (part, seen) => ({
+  const plan = { nodes: ['n1', 'n2'], clients: 4, requires: { okOperations: 1, faultsConfirmed: false } };
+  const { checks, exact } = await checkInParts(long, [model], async (part, seen) => ({
     answer: await checkPart(subject, { path, part, annotations: [], plan, seen, ...limits }),
   }));
-  return { whole, inParts: checks[0]?.verdict as Verdict, parts: long.parts.length, history: read.history };
+  const inParts = checks[0]?.verdict as Verdict;
+  return { whole, inParts, seen: exact.seen, parts: long.parts.length, history: read.history };
 }
 
 test('registers get the same verdict in parts as in one piece, and other models get no false violation', async () => {
@@ -156,6 +159,36 @@ test('a part that merely had no read does not hide a later answer that cannot be
   expect(inParts).toMatchObject({ valid: 'unknown', reasonKind: 'malformed operation', isSuspicious: true });
 });
 
+/** Returns the events of transactions that run one after another. Each has one step, whose result is `found`. */
+const serially = (
+  steps: readonly (readonly [node: string, f: string, key: string, found: unknown])[],
+): Event[] =>
+  steps.flatMap(([node, f, key, found], i) => [
+    { index: 2 * i, process: 0, node, type: 'invoke', f: 'txn', value: [[f, key, f === 'r' ? null : found]] },
+    { index: 2 * i + 1, process: 0, type: 'ok', f: 'txn', value: [[f, key, found]] },
+  ]);
+
+test.each([
+  [[], false],
+  [[1e9], true],
+])('a part in which an event could not occur does not stand for the others: %j', async (found, isSeen) => {
+  const events = serially([
+    ...Array.from({ length: 40 }, (_, i) => ['n1', 'append', `x${i}`, i] as const),
+    ['n1', 'append', 'x1000000000', 1e9],
+    ['n2', 'r', 'x1000000000', found],
+  ]);
+  // The read begins a minute after the write, which is longer than a replica may lag.
+  const late = events.map((event, i) =>
+    i < events.length - 2 ? event : { ...event, index: event.index + 6e7 },
+  );
+  const { seen, parts } = await bothWays(late, listAppend, 'serializable', { operations: 10, overlap: 1 });
+  expect(parts).toBeGreaterThan(2);
+  expect(seen).toMatchObject({
+    'the last write reached every node that responds': isSeen,
+    'a node returned data that was written at another node': isSeen,
+  });
+});
+
 const FAULTS = { runtime: 'sim', time: 15_000, nemesis: 'partition,kill', seed: 1 } as const;
 
 test.each([
@@ -187,6 +220,8 @@ test.each([
     seconds,
     latencyMs: { max: latencyMs.max },
   });
+  expect(read.history.outcome.filter((one) => one === FAIL).length).toBeLessThan(0.8 * failed);
+  expect(errors(read.history)).toEqual(errors(history));
   expect(result.metrics.overlappedFaults / overlappedFaults).toBeCloseTo(1, 1);
   expect(result.metrics.latencyMs.p50 / latencyMs.p50).toBeCloseTo(1, 0);
   expect(result.sentence.includes('can hide a violation')).toBe(division.overlap > 0);

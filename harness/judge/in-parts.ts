@@ -14,7 +14,7 @@ import { withinLimit, withoutResult, type Checked } from './checked.ts';
 import type { EndState } from './end-state.ts';
 import { readHistory, withUsageErrors, type HistorySource } from './read-history.ts';
 import { hasOwnWorkload } from './result-of.ts';
-import type { ExactStatistics } from './statistics.ts';
+import type { ExactStatistics, SeenEvents } from './statistics.ts';
 import type { WorkerReply } from './tasks.ts';
 
 /** A history is divided if its file has more bytes than this, which hold about a million operations on registers. */
@@ -79,12 +79,12 @@ export interface CheckedParts {
 export async function checkInParts(
   { parts, overlap, keys, concurrency }: LongHistory,
   checkers: readonly string[],
-  checkPart: (part: Part, seen: readonly string[]) => Promise<WorkerReply<CheckedPart>>,
+  checkPart: (part: Part, seen: SeenEvents) => Promise<WorkerReply<CheckedPart>>,
 ): Promise<CheckedParts> {
   const checks = checkers.map((): Checked[] => []);
   const endStates: EndState[] = [];
   const isolated = new Map<string, number>();
-  let seen: readonly string[] = [];
+  let seen: SeenEvents = {};
   let violated: Part | undefined;
   for (const part of parts) {
     const reply = await checkPart(part, seen);

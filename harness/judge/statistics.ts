@@ -121,12 +121,14 @@ export interface CutShort {
   readonly output?: { readonly node: string; readonly lastLines: readonly string[] };
 }
 
+/** The result of each required event, by its description. */
+export type SeenEvents = Readonly<Record<string, ReturnType<RequiredEvent<Operations>>>>;
+
 /** The statistics of a long history that a sample of it cannot show. */
 export interface ExactStatistics extends Pick<HistoryStatistics, 'concurrency' | 'endState'> {
   readonly keys: Coverage['keys'];
   readonly isolated: Health['isolated'];
-  /** The required events that have occurred. */
-  readonly seen: readonly string[];
+  readonly seen: SeenEvents;
 }
 
 /** Computes the statistics of a run. If `history` is a sample, `exact` must be given. */
@@ -189,7 +191,7 @@ export function statistics<Options>(
     concurrency: exact?.concurrency ?? concurrencyOf(history),
     storesNothing: workload.storesNothing,
     sometimes: Object.entries(events).map(([what, seen]) => ({
-      ...evaluate(what, () => exact?.seen.includes(what) ?? seen(history)),
+      ...evaluate(what, () => Boolean(exact ? exact.seen[what] : seen(history))),
       hint: seen.hint,
       ...(seen.isBadNews && { isBadNews: true }),
     })),
@@ -351,19 +353,19 @@ function metricsOf(
 ): Omit<Metrics, 'checkMs'> {
   const { length, outcome, callTime, returnTime, weights } = history;
   const latencies = new Float64Array(length);
-  let [ok, failed, last] = [0, 0, 0];
+  let [ok, failed, unknown, last] = [0, 0, 0, 0];
   for (let id = 0; id < length; id++) {
     const result = outcome[id] as number;
     const from = callTime[id] as number;
     const to = returnTime[id] as number;
     if (result === OK) latencies[ok++] = (to - from) / 1e6;
-    else if (result === FAIL) failed++;
+    else if (result === FAIL) failed += weights?.[id] ?? 1;
+    else unknown++;
     if (from > last) last = from;
     if (to > last && to !== Infinity) last = to;
   }
   const phase = mainPhase(annotations) ?? { from: length > 0 ? (callTime[0] as number) : 0, to: last };
   const main = { from: phase.from, to: Math.min(phase.to, last) };
-  // An operation that did not succeed stands only for itself.
   const operations = operationsIn(history);
   let inMain = 0;
   for (let id = 0; id < length; id++) {
@@ -383,9 +385,9 @@ function metricsOf(
   const injected = injectedFaults(faults);
   return {
     operations,
-    ok: ok + operations - length,
+    ok: operations - failed - unknown,
     failed,
-    unknown: length - ok - failed,
+    unknown,
     overlappedFaults: overlapping(
       history,
       injected.map(({ from, to = Infinity }) => [from, to]),

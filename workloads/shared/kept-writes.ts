@@ -71,10 +71,10 @@ export function seenAtAnotherNode<Ops extends Operations>(
 ): Evidence<Ops> {
   if (nodes === 1) return {};
   return {
-    'a node returned data that was written at another node': withHint(
-      REPLICATION_HINT,
-      (history) =>
-        hasOneNodePerKey(history) || wasSeen(history, values, (write, read) => write.node !== read.node),
+    'a node returned data that was written at another node': withHint(REPLICATION_HINT, (history) =>
+      hasOneNodePerKey(history)
+        ? 'not applicable'
+        : wasSeen(history, values, (write, read) => write.node !== read.node),
     ),
   };
 }

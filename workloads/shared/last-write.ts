@@ -3,8 +3,8 @@
  * so it satisfies any model that ignores real time, and the run could wrongly pass. To prevent this, the final phase
  * ends with one more write, the "last write", and every responsive node must return it.
  */
-import type { History, Operations } from 'knossos-js';
-import type { Invocation, OperationGenerator, Source, Turn } from '../../harness/workload.ts';
+import type { Operations } from 'knossos-js';
+import type { Invocation, OperationGenerator, RequiredEvent, Source, Turn } from '../../harness/workload.ts';
 import { MAX_TRIES } from './final-reads.ts';
 import { withHint, type Evidence } from './kept-writes.ts';
 import { keyName } from './rotating-keys.ts';
@@ -32,9 +32,13 @@ const NUMBERS = Array.from({ length: MAX_TRIES }, (_, attempt) => 1e9 + attempt)
 /** The initial interval between two reads on one node, in ns. The interval doubles as the reads are repeated. */
 const RETRY_NS = 100e6;
 
+/** The last write waits at most this long for the other final operations, in ns. The phase has 20 s besides `within`. */
+const MAX_DELAY_NS = 15e9;
+
 /**
  * Returns a generator that runs the operations of `final` and then performs the last write. Each node is then read
- * until it returns that write, for up to `withinMs`.
+ * until it returns that write, for up to `withinMs`. After a long test, `final` may need more time than the phase has, so
+ * it is then suspended for the last write.
  */
 export function withLastWrite<Ops extends Operations>(
   final: Source<Ops>,
@@ -44,11 +48,16 @@ export function withLastWrite<Ops extends Operations>(
   const first = Symbol.iterator in final ? inTurn(final) : final;
   const last = new LastOperations(lastWrite, withinMs * 1e6);
   const generators = new Map<number, OperationGenerator<Ops>>();
+  let began: number | undefined;
   return {
     next(turn) {
-      const next = first.next(turn);
-      generators.set(turn.process, next === 'done' ? last : first);
-      return next === 'done' ? last.next(turn) : next;
+      began ??= turn.time;
+      for (const generator of turn.time - began < MAX_DELAY_NS ? [first, last] : [last, first]) {
+        generators.set(turn.process, generator);
+        const next = generator.next(turn);
+        if (next !== 'done') return next;
+      }
+      return 'done';
     },
     observe: (event) => generators.get(event.process)?.observe?.(event),
   };
@@ -66,7 +75,7 @@ export function lastWriteWasSeen<Ops extends Operations>(
     JSON.stringify([f, key, value]);
   const writes = new Set(NUMBERS.map((number) => textOf(lastWrite.write(keyName(number), number))));
   const reads = new Set(NUMBERS.map((number) => textOf(lastWrite.read(keyName(number)))));
-  const wasSeen = (history: History<Ops>): boolean => {
+  const wasSeen: RequiredEvent<Ops> = (history) => {
     let missedAt = -Infinity;
     for (let id = history.length - 1; id >= 0; id--) {
       const { f, key, input, output, outcome, callTime, returnTime } = history.operation(id);
@@ -75,7 +84,7 @@ export function lastWriteWasSeen<Ops extends Operations>(
       if (writes.has(text)) return missedAt < returnTime + withinMs * 1e6;
       if (reads.has(text) && !lastWrite.isShownBy(output)) missedAt = Math.max(missedAt, callTime);
     }
-    return true;
+    return 'not applicable';
   };
   return {
     'the last write reached every node that responds': Object.assign(

@@ -17,7 +17,10 @@ export function needMovingSessions(models: readonly ModelName[]): boolean {
  */
 export function sessionsMoved<Ops extends Operations>({ nodes }: RunSize): Evidence<Ops> {
   return nodes > 1
-    ? { 'a session moved to another node': (history) => hasFixedNodes(history) || hasMoved(history) }
+    ? {
+        'a session moved to another node': (history) =>
+          hasFixedNodes(history) ? 'not applicable' : hasMoved(history),
+      }
     : {};
 }
 
@@ -28,15 +31,19 @@ export function sessionsMoved<Ops extends Operations>({ nodes }: RunSize): Evide
  */
 export function sessionsMet<Ops extends Operations>({ nodes, clients }: RunSize): Evidence<Ops> {
   if (clients === 1) return {};
-  const met = (history: History<Ops>): boolean => hasReadFromAnother(history, !hasOneNodePerKey(history));
-  return nodes > 1
-    ? {
-        'a session read data that another session had written at a different node': withHint(
-          REPLICATION_HINT,
-          met,
-        ),
-      }
-    : { 'a session read data that another session had written': met };
+  if (nodes === 1)
+    return {
+      'a session read data that another session had written': (history) => hasReadFromAnother(history, false),
+    };
+  return {
+    'a session read data that another session had written at a different node': withHint(
+      REPLICATION_HINT,
+      (history) =>
+        hasOneNodePerKey(history)
+          ? hasReadFromAnother(history, false) && 'not applicable'
+          : hasReadFromAnother(history, true),
+    ),
+  };
 }
 
 /**
