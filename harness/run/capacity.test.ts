@@ -1,4 +1,6 @@
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import type { UsageError } from '../errors.ts';
 import { prepare } from '../plan/prepare.ts';
 import type { TestOptions } from '../plan/test-options.ts';
 import { requireCapacity, roomIn, whyFull } from './capacity.ts';
@@ -7,18 +9,47 @@ const night = (options: TestOptions = {}) =>
   prepare('raft', { runtime: 'sim', time: 8 * 3_600_000, rate: 2000, nemesis: 'none', ...options });
 const room = { disk: 100e9, memory: 2e9 };
 
-test('a night of registers or transactions needs room on the disk, but little memory', async () => {
-  for (const workload of ['register', 'list-append']) {
+test.each([
+  ['register', '13.6 GB', '153m'],
+  ['list-append', '30.5 GB', '67m'],
+])('a night of %s needs room on the disk, but little memory', async (workload, needed, time) => {
+  const prepared = await night({ workload });
+  expect(() => requireCapacity(prepared, room)).not.toThrow();
+  expect(() => requireCapacity(prepared, { ...room, disk: 5e9 })).toThrow(
+    expect.objectContaining({
+      message: expect.stringMatching(`57,600,000 operations.* needs ${needed}.* only 5.0 GB free`),
+      hint: `Use --time ${time} or a lower --rate, or choose another disk with --results.`,
+    }),
+  );
+  expect(() => requireCapacity(prepared, { ...room, memory: 0.6e9 })).toThrow('in 0.6 GB of memory');
+});
+
+test.each([
+  ['register', 220],
+  ['list-append', 500],
+  ['queue', 220],
+])(
+  'a test of %s with the recommended length is accepted, and is not cut short',
+  async (workload, bytesPerOperation) => {
     const prepared = await night({ workload });
-    expect(() => requireCapacity(prepared, room)).not.toThrow();
-    expect(() => requireCapacity(prepared, { ...room, disk: 5e9 })).toThrow(
-      expect.objectContaining({
-        message: expect.stringMatching(/57,600,000 operations.* at least 12.7 GB.* only 5.0 GB free/),
-        hint: 'Use --time 170m or a lower --rate, or choose another disk with --results.',
+    const gigabytes = fc.integer({ min: 1, max: 40 }).map((count) => count * 1e9);
+    await fc.assert(
+      fc.property(gigabytes, gigabytes, (disk, memory) => {
+        let seconds = 8 * 3600;
+        try {
+          requireCapacity(prepared, { disk, memory });
+        } catch (error) {
+          seconds = 60 * Number(/--time (\d+)m/.exec((error as UsageError).hint ?? '')?.[1]);
+        }
+        const phases = prepared.plan.phases.map((phase) => ({ ...phase, seconds }));
+        const shorter = { ...prepared, plan: { ...prepared.plan, phases } };
+        requireCapacity(shorter, { disk, memory });
+        const bytes = 2000 * seconds * bytesPerOperation;
+        expect(whyFull(shorter, bytes, { disk: disk - bytes, memory })).toBeUndefined();
       }),
     );
-  }
-});
+  },
+);
 
 test.each([
   [{ workload: 'queue' }, 'the history of queue is checked as a whole', 'several shorter tests'],

@@ -21,15 +21,21 @@ const LONG_OPERATIONS = 1e6;
 /** Events are numbered with 32-bit integers. This leaves room for the final phase. */
 const MAX_OPERATIONS = 9e8;
 /**
- * The memory that checking takes for each operation, in bytes: in parts, and as a whole. The second
- * figure is that of transactions, which need the most.
+ * The memory that a long test needs besides what Labrys has used for planning it, in bytes. `base` does not depend on its
+ * length. The others are for each operation, if the history is checked in parts, or as a whole. The last figure is that of
+ * transactions, which need the most.
  */
-const MEMORY = { inParts: 10, whole: 500 };
-/** A load is stopped when the disk has less room than this, and a twentieth of the history for the final phase. */
-const RESERVE_BYTES = 2 ** 28;
+const MEMORY = { base: 4e8, inParts: 10, whole: 500 };
+/** The two lines of a transaction take about this many bytes. */
+const BYTES_PER_TRANSACTION = 500;
+/** A load is stopped when the disk has less room than `bytes` plus this share of the history, for the final phase. */
+const RESERVE = { bytes: 2 ** 28, share: 1 / 20 };
 const POLL_MS = 2000;
 
 const gigabytes = (bytes: number): string => `${(bytes / 1e9).toFixed(1)} GB`;
+
+const bytesPerOperation = ({ workload }: Test): number =>
+  workload.operationsPerKey && !workload.hasRegisters ? BYTES_PER_TRANSACTION : BYTES_PER_OPERATION;
 
 /** Measures the room for a test whose results go to `folder`, which need not exist yet. */
 export function roomIn(folder: string): Room {
@@ -46,7 +52,8 @@ export function roomIn(folder: string): Room {
 function checkable({ plan, workload }: Test, memory: number): { most: number; why: string; remedy: string } {
   const division = divisionOf(plan, workload);
   const options = { ...workload.defaults, ...plan.workload.options };
-  const whole = memory / MEMORY.whole;
+  const spare = Math.max(0, memory - MEMORY.base);
+  const whole = spare / MEMORY.whole;
   const room = `${gigabytes(memory)} of memory`;
   const remedy = 'run several shorter tests, as `labrys nightly` does';
   if (division === undefined)
@@ -57,7 +64,7 @@ function checkable({ plan, workload }: Test, memory: number): { most: number; wh
       why: `its keys are used for so long that the history must be checked as a whole, in ${room}`,
       remedy: 'replace the keys sooner, as with --with perKey=250',
     };
-  const most = memory / MEMORY.inParts;
+  const most = spare / MEMORY.inParts;
   return most < MAX_OPERATIONS
     ? { most, why: `the check must remember its keys in ${room}`, remedy }
     : { most: MAX_OPERATIONS, why: 'the events of a history are numbered with 31 bits', remedy };
@@ -72,22 +79,25 @@ export function requireCapacity(test: Test, { disk, memory }: Room): void {
   const operations = perSecond * seconds;
   if (operations < LONG_OPERATIONS || selected) return;
   const about = `the test would have about ${formatCount(Math.round(operations))} operations`;
-  const shorter = (most: number): string =>
-    `Use --time ${Math.max(1, Math.floor((0.9 * most) / perSecond / 60))}m or a lower --rate`;
-  const bytes = operations * BYTES_PER_OPERATION;
-  if (bytes > disk)
-    throw new UsageError(
-      `${about}, whose history takes at least ${gigabytes(bytes)}, but the disk has only ${gigabytes(disk)} free`,
-      { hint: `${shorter(disk / BYTES_PER_OPERATION)}, or choose another disk with --results.` },
-    );
+  const onDisk = (disk - RESERVE.bytes) / (1 + RESERVE.share) / bytesPerOperation(test);
   const { most, why, remedy } = checkable(test, memory);
-  if (operations > most)
-    throw new UsageError(
-      `${about}, but only ${formatCount(Math.floor(most))} can be checked, because ${why}`,
-      {
-        hint: `${shorter(most)}, or ${remedy}.`,
-      },
-    );
+  const fitting = Math.max(LONG_OPERATIONS, Math.min(onDisk, most));
+  if (operations <= fitting) return;
+  const shorter = `Use --time ${Math.max(1, Math.floor((0.9 * fitting) / perSecond / 60))}m or a lower --rate`;
+  const needed = gigabytes(operations * bytesPerOperation(test) * (1 + RESERVE.share) + RESERVE.bytes);
+  throw onDisk < most
+    ? new UsageError(
+        `${about}, for which it needs ${needed}, but the disk has only ${gigabytes(disk)} free`,
+        {
+          hint: `${shorter}, or choose another disk with --results.`,
+        },
+      )
+    : new UsageError(
+        `${about}, but only ${formatCount(Math.floor(fitting))} can be checked, because ${why}`,
+        {
+          hint: `${shorter}, or ${remedy}.`,
+        },
+      );
 }
 
 /**
@@ -97,9 +107,10 @@ export function requireCapacity(test: Test, { disk, memory }: Room): void {
  * @param room the room that is left on the disk, and the memory that was free when the test began
  */
 export function whyFull(test: Test, bytes: number, room: Room): string | undefined {
-  const operations = bytes / BYTES_PER_OPERATION;
+  const operations = bytes / bytesPerOperation(test);
   if (operations < LONG_OPERATIONS) return undefined;
-  if (room.disk < RESERVE_BYTES + bytes / 20) return `the disk has only ${gigabytes(room.disk)} free`;
+  if (room.disk < RESERVE.bytes + RESERVE.share * bytes)
+    return `the disk has only ${gigabytes(room.disk)} free`;
   const { most, why } = checkable(test, room.memory);
   return operations > most ? `${why}, which is too little for more` : undefined;
 }
