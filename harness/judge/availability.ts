@@ -1,5 +1,5 @@
-import type { History } from 'knossos-js';
 import { OK } from 'knossos-js/results';
+import type { Sample } from '../record/long/sample.ts';
 import type { Plan } from '../record/plan.ts';
 import type { Metrics } from '../record/result.ts';
 import type { Finding } from './finding.ts';
@@ -19,14 +19,14 @@ export interface UnavailableOperations {
  * Counts the operations that did not succeed in time. This includes operations that succeeded after their deadline,
  * because the client had already given up by then.
  */
-export function unavailableIn(history: History, deadlineMs: number): UnavailableOperations {
+export function unavailableIn(history: Sample, deadlineMs: number): UnavailableOperations {
   const { length, outcome, callTime, returnTime, names, f, nodes, node, errors, error } = history;
   let operations = 0;
   let first: string | undefined;
   for (let id = 0; id < length; id++) {
     const ms = (returnTime[id]! - callTime[id]!) / 1e6;
     if (outcome[id] === OK && ms <= deadlineMs) continue;
-    operations++;
+    operations += history.weights?.[id] ?? 1;
     const why = outcome[id] === OK ? `the response took ${count(Math.round(ms))} ms` : errors[error[id]!];
     first ??= `${names[f[id]!]} at ${nodes[node[id]!]}, at ${moment(callTime[id]! / 1e9)}${why ? `: ${why}` : ''}`;
   }

@@ -59,10 +59,11 @@ export function coverageOf(history: History, faults: readonly RecordedFault[], l
   };
 }
 
-function neverSuccessful(history: History): Pick<Coverage, 'neverOk'> {
-  const { length, names, f, outcome } = history;
+function neverSuccessful(history: Sample): Pick<Coverage, 'neverOk'> {
+  const { length, names, f, outcome, weights } = history;
   const calls = names.map(() => 0);
-  for (let id = 0; id < length; id++) calls[f[id] as number]! += outcome[id] === OK ? -Infinity : 1;
+  for (let id = 0; id < length; id++)
+    calls[f[id] as number]! += outcome[id] === OK ? -Infinity : (weights?.[id] ?? 1);
   const most = calls.indexOf(Math.max(1, ...calls));
   if (most === -1) return {};
   const errors = new ErrorCounts(history);
@@ -157,16 +158,16 @@ function mergeIntervals(
 
 /** Counts the errors of operations. Errors whose messages differ only in numbers and ids are counted together. */
 export class ErrorCounts {
-  readonly #history: History;
+  readonly #history: Sample;
   readonly #counts = new Map<number, number>();
 
-  constructor(history: History) {
+  constructor(history: Sample) {
     this.#history = history;
   }
 
   add(id: number): void {
     const error = this.#history.error[id] as number;
-    this.#counts.set(error, (this.#counts.get(error) ?? 0) + 1);
+    this.#counts.set(error, (this.#counts.get(error) ?? 0) + (this.#history.weights?.[id] ?? 1));
   }
 
   /** Returns an example of the most common kind of error, or an empty object if there were no errors. */

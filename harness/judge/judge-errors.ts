@@ -2,6 +2,7 @@ import type { History } from 'knossos-js';
 import { AFTERMATH_NS, isCloseTo } from 'knossos-js/authoring';
 import { FAIL, OK } from 'knossos-js/results';
 import { annotationsNamed, type Annotation } from '../record/annotations.ts';
+import type { Sample } from '../record/long/sample.ts';
 import type { Plan } from '../record/plan.ts';
 import {
   ABANDONED,
@@ -35,7 +36,7 @@ const MAX_SLOW = { operations: 10, share: 0.1 };
 
 /** Decides which errors of a run are allowed, in time linear in the size of the history. */
 export function judgeErrors(
-  history: History,
+  history: Sample,
   annotations: readonly Annotation[],
   { deadlineMs, requires }: { deadlineMs: number; requires: Partial<Plan['requires']> },
   { ignoreLateAnswers = [], callbacks }: Pick<AnyWorkload, 'ignoreLateAnswers' | 'callbacks'> = {},
@@ -103,7 +104,9 @@ export function judgeErrors(
     if (to === Infinity || (what === callbacks?.f && withdrawn.has(key[id] as number))) continue;
     const isRefusal =
       outcome[id] === FAIL ? !isTimeout[index] && !unexpected.has(message) : routine.has(message);
-    add({ what, message, from, to, node: nodes[node[id] as number] }, isRefusal, isDamage[index] === true);
+    const mishap = { what, message, from, to, node: nodes[node[id] as number] };
+    for (let left = history.weights?.[id] ?? 1; left > 0; left--)
+      add(mishap, isRefusal, isDamage[index] === true);
   }
   for (const { time: from, until: to, ...hidden } of end.hiddenErrors ?? [])
     add({ ...hidden, from, to }, false, soundsLikeDamage(hidden.message));

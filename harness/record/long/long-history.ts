@@ -57,7 +57,7 @@ interface Open extends Invoked {
 
 /**
  * Reads the history that Labrys has recorded at `path`, in linear time. The memory that it needs grows with the number
- * of keys and of operations that did not succeed. Rejects with a `UsageError` or a `MalformedHistory` if the file is not
+ * of keys, of different errors and of operations that timed out. Rejects with a `UsageError` or a `MalformedHistory` if the file is not
  * a history in order.
  */
 export async function scanHistory(path: string, options: ScanOptions): Promise<RunHistory> {
@@ -105,7 +105,7 @@ export async function scanHistory(path: string, options: ScanOptions): Promise<R
     operation.state = type === 'info' ? 'unknown' : 'ended';
     parts?.add(operation.route as Route, at, length, line);
     if (type === 'ok') parts?.succeeded(operation.key);
-    sampler.completion(operation, type === 'ok', time, at, length);
+    sampler.completion(operation, event, at, length);
   });
   let step = blocks.next();
   for (let turn = 1; !step.done; turn++) {

@@ -1,4 +1,4 @@
-import type { History } from 'knossos-js';
+import type { History, HistoryEvent } from 'knossos-js';
 import { Spans } from './spans.ts';
 
 /**
@@ -29,8 +29,10 @@ const SLOW_NS = 5e8;
 const PERIOD_NS = 5e8;
 /** This many operations at the start are all kept, because they show when each node began to serve. */
 const FIRST = 1000;
+/** The number of kinds that are remembered. An error that names its key is of a new kind for every key. */
+const MAX_KINDS = 1000;
 
-/** A successful operation that has not been kept yet, with the position, the length and the time of its completion. */
+/** An operation that has not been kept yet, with the position, the length and the time of its completion. */
 interface Waiting {
   operation: Invoked | undefined;
   at: number;
@@ -38,19 +40,20 @@ interface Waiting {
   time: number;
   weight: number;
   keptAt: number;
-  /** The nodes at which an operation of this kind has succeeded. */
+  /** The nodes at which an operation of this kind has ended. */
   readonly nodes: Set<string | undefined>;
 }
 
 /**
  * Chooses the operations from which the statistics of a long history are computed. These are kept with a weight of 1:
  *
- * - Every operation that did not succeed, or that was slow, or that was slower than all before it.
- * - The first success of each kind of operation at each node.
+ * - Every operation whose outcome is unknown, or that was slow, or that succeeded more slowly than all before it.
+ * - The first operation of each kind at each node. The successes of an operation are one kind, and so are its failures
+ *   with the same error at the same node.
  *
  * Of the others, one in `every` is kept, and stands for the operations of its kind that ended since the last one. So
- * are the last one before each annotation, and those on both sides of each pause. The number of successes between two
- * annotations, and the length of each outage, are therefore exact.
+ * are the last one before each annotation, and those on both sides of each pause. The numbers of successes and of each
+ * error between two annotations, and the length of each outage, are therefore exact.
  */
 export class Sampler {
   readonly #every: number;
@@ -71,19 +74,27 @@ export class Sampler {
     this.#lines.add(at, length);
   }
 
-  completion(operation: Invoked, isOk: boolean, time: number, at: number, length: number): void {
-    const waiting = this.#waitingFor(operation.f);
+  completion(
+    operation: Invoked,
+    { type, time, node, error }: HistoryEvent,
+    at: number,
+    length: number,
+  ): void {
+    const isOk = type === 'ok';
+    const waiting = this.#waitingFor(
+      isOk ? operation.f : `${operation.f} ${node ?? operation.node} ${error}`,
+    );
     const took = time - operation.time;
     const isSpecial =
-      !isOk ||
+      type === 'info' ||
       operation.isKept ||
       operation.id < FIRST ||
       took >= this.#slowNs ||
-      took > this.#slowest ||
+      (isOk && took > this.#slowest) ||
       !waiting.nodes.has(operation.node);
     if (isSpecial) {
       if (isOk) this.#slowest = Math.max(this.#slowest, took);
-      if (isOk) waiting.nodes.add(operation.node);
+      waiting.nodes.add(operation.node);
       this.keep(operation);
       return this.#lines.add(at, length);
     }
@@ -117,12 +128,16 @@ export class Sampler {
     };
   }
 
-  #waitingFor(f: string): Waiting {
-    const known = this.#waiting.get(f);
+  #waitingFor(kind: string): Waiting {
+    const known = this.#waiting.get(kind);
     if (known) return known;
+    if (this.#waiting.size === MAX_KINDS) {
+      this.#flushAll();
+      this.#waiting.clear();
+    }
     const [time, nodes] = [-Infinity, new Set<string | undefined>()];
     const waiting = { operation: undefined, at: 0, length: 0, time, weight: 0, keptAt: time, nodes };
-    this.#waiting.set(f, waiting);
+    this.#waiting.set(kind, waiting);
     return waiting;
   }
 
