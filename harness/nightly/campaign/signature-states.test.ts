@@ -121,6 +121,16 @@ test.each([
   expect(campaignOf(lines).tests[0]?.change?.kind).toBe(change);
 });
 
+test('a violation beside a known problem with its signature stays unfixed if its seed shows only that problem', () => {
+  const [first, second] = linesOf(['A1', 'A1']) as [TrendLine, TrendLine];
+  const known = { reason: 'slow disks', source: 'system' } as const;
+  const lines = [
+    { ...first, symptoms: [{ name: 'A' }, { name: 'A', known }], unmatchedProblems: [known.reason] },
+    { ...second, symptoms: [{ name: 'A', known }] },
+  ];
+  expect(campaignOf(lines).tests[0]?.change?.kind).toBe('not seen');
+});
+
 /** Like `linesOf`, but in the second test, the signature A is a known problem that does not match the first test. */
 const withKnownInSecond = (nights: readonly string[]): TrendLine[] =>
   linesOf(nights).map((line) => {

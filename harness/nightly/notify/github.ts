@@ -69,14 +69,17 @@ export function github(env: EnvironmentVariables, print: (line: string) => void)
     print(`GitHub: ${done} issue ${number}, ${notice.signature}`);
   }
 
-  /** Sends one notice. A new issue is added to `issues`, because the next notice may concern it too. */
-  async function send(notice: Notice, issues: Issue[]): Promise<void> {
+  /**
+   * Sends one notice. A new issue is added to `issues`, because the next notice may concern it too.
+   *
+   * @param isOutdated true if a later notice concerns the same violation. An existing issue may then be ahead of this one.
+   */
+  async function send(notice: Notice, issues: Issue[], isOutdated: boolean): Promise<void> {
     const id = hash(notice.signature);
     const marker = `<!-- labrys ${id} ${hash(`${notice.kind === 'fixed'} ${notice.run}`)} -->`;
     const issue = issues.find(({ body }) => MARKER.exec(body ?? '')?.[1] === id);
     if (issue === undefined) return notice.kind === 'fixed' ? undefined : open(notice, marker, issues);
-    // An existing issue may be ahead of a late notice, and the current notices keep it up to date.
-    if (notice.isLate) return;
+    if (isOutdated) return;
     // Do not reopen an issue that a person has closed as not planned or as a duplicate.
     const isDismissed = issue.state_reason === 'not_planned' || issue.state_reason === 'duplicate';
     const staysClosed = issue.state === 'closed' && (notice.kind === 'fixed' || isDismissed);
@@ -91,7 +94,10 @@ export function github(env: EnvironmentVariables, print: (line: string) => void)
       );
     // A failure to update one issue must not hold up the others.
     let failure: Error | undefined;
-    for (const notice of notices) await send(notice, issues).catch((error: Error) => (failure ??= error));
+    for (const notice of notices) {
+      const isOutdated = notice !== notices.findLast(({ signature }) => signature === notice.signature);
+      await send(notice, issues, isOutdated).catch((error: Error) => (failure ??= error));
+    }
     if (failure !== undefined) throw failure;
   };
 }

@@ -126,6 +126,18 @@ test('GitHub: the next nightly run sends what could not be sent, and finds its i
   ]);
 });
 
+test('GitHub: a late notice updates an issue, unless a later one concerns it too', async () => {
+  using hub = await githubServer();
+  const send = github(hub.env, ignore);
+  const late = (letters: string) => notices(letters).map((notice) => ({ ...notice, isLate: true as const }));
+  for (const letters of ['v', 'vp']) await send(notices(letters));
+  await send([...late('v'), ...late('vp')]);
+  await send(late('vpv'));
+  expect(hub.issues.map((issue) => [issue.state, historyOf(issue)])).toEqual([
+    ['open', ['New violation', 'Fixed', 'Reappeared after a fix']],
+  ]);
+});
+
 test('GitHub: what people have done to an issue is respected, unless they closed it too early', async () => {
   using hub = await githubServer();
   const send = github(hub.env, ignore);

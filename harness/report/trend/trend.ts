@@ -249,13 +249,17 @@ export const isSameRun = (a: TrendLine, b: TrendLine): boolean =>
 
 /**
  * Returns whether a run shows the violation with this signature that `last` showed. A known problem that was already
- * listed then, and did not match, is a different bug, unless it matches a repetition of that very run.
+ * listed then, and did not match, is a different bug, unless it matches a repetition of that very run, in which it had
+ * matched nothing before.
  */
 export function showsAgain(line: TrendLine, signature: string, last: TrendLine | undefined): boolean {
   if (!line.signatures?.includes(signature)) return false;
   const known = knownAs(line, signature);
   if (!known || !last || knownAs(last, signature)) return true;
-  return !last.unmatchedProblems?.includes(known.reason) || isSameRun(line, last);
+  const wasBeside = last.symptoms?.some(
+    (one) => one.name === signature && one.known?.reason === known.reason,
+  );
+  return !last.unmatchedProblems?.includes(known.reason) || (isSameRun(line, last) && !wasBeside);
 }
 
 export const TREND = 'trend.jsonl';
