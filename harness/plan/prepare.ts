@@ -7,6 +7,7 @@ import { requirePackages } from '../support/required-packages.ts';
 import type { Settings, System } from '../system.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { checkRecipes } from './check-recipes.ts';
+import { reproduceCommand } from './command-line.ts';
 import { defaultNodes } from './create-plan.ts';
 import { requireMachineSupports } from './named-faults.ts';
 import { planTest, repeatingOptions } from './plan-test.ts';
@@ -111,14 +112,18 @@ export async function prepare(
   if (traits.hasVirtualTime && needFailingDisks(faults.values())) matchesGlob('', '');
 
   const selection = { ...test, load, faults: selected, traits, nodes };
-  const plan = withKnownProblems(planTest(selection), system, requestedOptions);
-  addPublicNames(namesIn(plan));
+  const draft = planTest(selection);
+  addPublicNames(namesIn(draft));
   addOptions(load.options as Record<string, unknown>);
-  checkSize(plan.nodes.length, system, settings, load.workload.name);
-  checkRecipes(plan, system, settings);
+  checkSize(draft.nodes.length, system, settings, load.workload.name);
+  checkRecipes(draft, system, settings);
+  // A recipe may have revealed that the value of an option is a secret, so the command is masked only now.
+  const repeating = repeatingOptions(selection);
+  const reproduce = reproduceCommand({ system: test.specifier, options: repeating });
+  const plan = withKnownProblems({ ...draft, reproduce }, system, requestedOptions);
   return {
     plan,
-    options: repeatingOptions(selection),
+    options: repeating,
     system,
     workload: load.workload,
     workloadFile: load.file,

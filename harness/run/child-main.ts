@@ -4,6 +4,7 @@ import { createConnection, type Server, type Socket } from 'node:net';
 import { createBirpc } from 'birpc';
 import { EnvironmentError, LabrysError, UsageError } from '../errors.ts';
 import { installVersions } from '../plan/install-version.ts';
+import { prepare } from '../plan/prepare.ts';
 import { needsNamespaces } from '../plan/select-runtime.ts';
 import { enterNamespace } from '../provision/local/enter-namespace.ts';
 import { annotationsNamed } from '../record/annotations.ts';
@@ -106,6 +107,8 @@ const functions: ChildFunctions = {
     lastTest = reply.catch(() => {});
     return reply;
   },
+  secretsOf: ({ system, options }) =>
+    prepare(system, options, { checkMachine: false }).then(knownSecrets, knownSecrets),
   check: (request) => checkRun(request, { print }),
   async shrink(request) {
     const { shrinkRun } = await import('./shrink/shrink-run.ts');

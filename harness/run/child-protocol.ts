@@ -29,6 +29,8 @@ export interface ChildFunctions {
   tryTest(
     request: Test & { readonly isDistrusted: boolean; readonly isHelper: boolean },
   ): Promise<{ readonly tried: Trial; readonly isDistrusted: boolean }>;
+  /** Plans a test, and returns the secrets that are known afterward, even if the test is invalid. */
+  secretsOf(test: Test): Promise<readonly string[]>;
   /** Runs {@link checkRun} in the child. */
   check(request: CheckRequest): Promise<Judged>;
   /** Runs {@link shrinkRun} in the child. */

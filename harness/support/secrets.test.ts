@@ -32,6 +32,27 @@ test('a secret in a command is a whole word, whatever it contains', () => {
   for (const secret of secrets) expect(masked(`it is ${secret}`)).toBe('it is [masked]');
 });
 
+test.each([
+  ['Zr1&made-up', 'db:\n  password: Zr1&made-up\n'],
+  ['Zr2x;made-up', 'password=Zr2x;made-up\r\n'],
+  ['$Zr3-made-up', 'admin_token: $Zr3-made-up'],
+  ['Zr4"made-up', JSON.stringify({ password: 'Zr4"made-up' })],
+  ['Zr5-made-up', '<users><password>Zr5-made-up</password></users>'],
+  ['Zr6-made-up', "CREATE USER app WITH PASSWORD 'Zr6-made-up';"],
+  ['Zr7-made-up', "CREATE USER app IDENTIFIED BY 'Zr7-made-up';"],
+])('the secret %s is found in a file', (secret, text) => {
+  addRecipe({ command: ['server'], files: { conf: text } });
+  expect(masked(`it is ${secret}`)).toBe('it is [masked]');
+});
+
+test('a secret is found after a flag with one dash, and in the value of a header', () => {
+  addRecipe({
+    command: ['server', '-token', 'Zs1-made-up', '--master-key', 'Zs2-made-up'],
+    env: { AUTH: 'Bearer Zs3-made-up' },
+  });
+  for (const i of [1, 2, 3]) expect(masked(`it is Zs${i}-made-up`)).toBe('it is [masked]');
+});
+
 test('no part of a secret remains in text that is derived from a message', () => {
   addVariables({ DB_PASSWORD: 'Kx9;Velvet42;Walrus' });
   const message = 'login Kx9;Velvet42;Walrus was rejected at amqp://u:made-up@h/ after 3 tries';

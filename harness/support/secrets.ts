@@ -27,10 +27,10 @@ const OF_PROJECT = /^(GIT_(AUTHOR|COMMITTER)_|npm_package_)|(^|_)(SHA1?|COMMIT|R
  * Matches the end of the name of an option or a setting that holds a secret. It is narrower than {@link SECRET_NAME},
  * because settings such as `--key-type` and `--auth` are common, and their values are needed to understand a test.
  */
-const SETTING = String.raw`(?:pass(?:word|wd|phrase)?|pwd|secret|token|credentials?|masterauth|(?:api|access|private|secret)[_.-]?key|dsn|webhook)`;
+const SETTING = String.raw`(?:pass(?:word|wd|phrase)?|pwd|secret|token|credentials?|masterauth|(?:api|access|master|private|secret)[_.-]?key|dsn|webhook)`;
 const SECRET_OPTION = new RegExp(`${SETTING}$`, 'i');
 /** Matches a word of a command such as `--password`, and captures the value if an equals sign follows. */
-const SECRET_FLAG = new RegExp(String.raw`^--[\w.-]{0,60}${SETTING}(?:=(.*))?$`, 'is');
+const SECRET_FLAG = new RegExp(String.raw`^-[\w.-]{0,60}${SETTING}(?:=(.*))?$`, 'is');
 /** Matches the names of options that hold a secret unless their value is a word or a number, as in `shard-key=id`. */
 const KEY_OPTION = /(key|salt|pepper|cookie)$/i;
 const WORDS = /^([a-z]+|\d+)([A-Z][a-z]+|[_.-]([a-z]+|\d+))*$/;
@@ -38,7 +38,15 @@ const WORDS = /^([a-z]+|\d+)([A-Z][a-z]+|[_.-]([a-z]+|\d+))*$/;
 const FIELD_KEY = /(partition|shard|sharding|sort|primary|foreign|range|routing)[_.-]?key$/i;
 /** Matches the value of such a setting in a command, a configuration file or a connection string. */
 const SECRET_SETTING = new RegExp(
-  String.raw`(?:${SETTING}["']?[ \t]*[=:][ \t]*|(?:--|^[ \t]*)[\w.-]{0,60}${SETTING}[ \t]+)(?:"([^"\n]+)"|'([^'\n]+)'|([^\s"'$=:-][^\s"';&]*))`,
+  String.raw`(?:${SETTING}["']?[ \t]*[=:][ \t]*|(?:--|^[ \t]*)[\w.-]{0,60}${SETTING}[ \t]+)(?:"((?:[^"\\\n]|\\.)+)"|'([^'\n]+)'|([^\s"'$=:-][^\s"';&]*))`,
+  'gim',
+);
+/**
+ * Matches the other ways in which a file gives a secret: as the only word after a name, whatever its punctuation, as an
+ * element of XML, or in a statement of SQL.
+ */
+const SECRET_IN_FILE = new RegExp(
+  String.raw`^[ \t]*[\w.-]{0,60}${SETTING}[ \t]*[=:][ \t]*([^\s"']\S*)[ \t\r]*$|<[\w.-]{0,60}${SETTING}>([^<\n]+)<|\b(?:password|identified by) +'([^'\n]+)'`,
   'gim',
 );
 
@@ -107,7 +115,11 @@ export function addVariables(variables: Variables): void {
     if (value === undefined || secrets.has(value) || OF_MACHINE.test(name) || OF_PROJECT.test(name)) continue;
     if (!isSecret(name, value) || isPath(value) || (FIELD_KEY.test(name) && WORDS.test(value))) continue;
     // The second form is the account in a string such as `user:password@tcp(db:3306)/shop`.
-    addSecrets([value, /^[\w.-]+:(?!\/\/)(\S+)@/.exec(value)?.[1]]);
+    addSecrets([
+      value,
+      /^[\w.-]+:(?!\/\/)(\S+)@/.exec(value)?.[1],
+      /^(?:Basic|Bearer) (.+)/.exec(value)?.[1],
+    ]);
     addSettings(value);
   }
 }
@@ -119,8 +131,14 @@ const isPath = (value: string): boolean =>
 /** Adds the secrets in a command line or a configuration file, such as the value of `--password`. */
 export function addSettings(text: string): void {
   addSecrets(passwordsOfUrls(text));
-  for (const [, ...values] of text.matchAll(SECRET_SETTING))
-    addSecrets(values.filter((value) => value !== undefined && !isPath(value)));
+  addMatches(text, SECRET_SETTING);
+}
+
+/** Adds what the groups of a pattern capture in a text, both as it is written and without the escapes of quotes. */
+function addMatches(text: string, pattern: RegExp): void {
+  for (const [, ...values] of text.matchAll(pattern))
+    for (const value of values)
+      if (value !== undefined && !isPath(value)) addSecrets([value, value.replaceAll(/\\(["\\])/g, '$1')]);
 }
 
 /** Adds the secrets among the options of a system or a workload. */
@@ -139,6 +157,7 @@ export function addRecipe(recipe: Recipe): Recipe {
   addVariables(env);
   addOptions(build?.args);
   for (const text of [command.join(' '), ...Object.values(files)]) addSettings(text);
+  for (const text of Object.values(files)) addMatches(text, SECRET_IN_FILE);
   // No shell reads the words of a command, so a value may also contain spaces and punctuation.
   for (const [i, word] of command.entries()) {
     const [flag, value = command[i + 1]] = SECRET_FLAG.exec(word) ?? [];

@@ -4,7 +4,11 @@ import { describe, expect, test } from 'vitest';
 import { labrys, noNamespaces, scratch, start, unless } from './labrys.ts';
 import { plantedIn } from './planted.ts';
 
-const SYSTEM = ['test/integration/talkative.ts', '--option', 'password=planted-in-option', '--time', '2s'];
+const OPTIONS = ['password=planted-in-option', 'login=planted-for-recipe'].flatMap((one) => [
+  '--option',
+  one,
+]);
+const SYSTEM = ['test/integration/talkative.ts', ...OPTIONS, '--time', '2s'];
 /** The weak secrets are words on which the history and the result depend. */
 const ENVIRONMENT = {
   DEPLOY_TOKEN: 'planted-in-environment',

@@ -27,6 +27,7 @@ export default defineSystem({
   size: 1,
   options: {
     password: { about: 'the password of the store', default: '' },
+    login: { about: 'a secret that only the recipe reveals as one', default: '' },
     mistake: { about: 'what the node does wrong', default: 'none', choices: ['none', 'forget', 'crash'] },
   },
   expectedErrors: [/^db:\/\/app:planted-in-error@db refused/],
@@ -38,7 +39,11 @@ export default defineSystem({
       options['password'] ?? '',
       '--token=planted-in-flag',
     ],
-    env: { STORE_PASSWORD: 'planted-"in"-recipe', MISTAKE: options['mistake'] ?? '' },
+    env: {
+      STORE_PASSWORD: 'planted-"in"-recipe',
+      ADMIN_PASSWORD: options['login'] ?? '',
+      MISTAKE: options['mistake'] ?? '',
+    },
     files: { 'server.cjs': SERVER },
   }),
   async ready(node, { signal }) {

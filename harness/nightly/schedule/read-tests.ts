@@ -7,7 +7,11 @@ import { prepare } from '../../plan/prepare.ts';
 import type { TestOptions } from '../../plan/test-options.ts';
 import { argumentsOf, quoted } from '../../support/shell-words.ts';
 import { asOneLine } from './run-guarded.ts';
-import { addSettings } from '../../support/secrets.ts';
+import { Child } from '../../run/child.ts';
+import { addSecrets, addSettings } from '../../support/secrets.ts';
+
+/** How long a user's file may take to load, in milliseconds. If it hangs, the test itself reports that. */
+const LOADING_MS = 30_000;
 
 type ConfigOptions = Pick<TestOptions, 'config' | 'known'>;
 
@@ -57,10 +61,16 @@ async function readTest(
     if (![system, workload, ...nemesis.split(',')].some(isPath)) {
       await installVersions({ system, options: read.options });
       await prepare(system, read.options, { checkMachine: false });
-    }
+    } else if (options.options) await learnSecrets(read);
     return read;
   } catch (error) {
     // Other errors, such as a fault that this machine does not support, are reported when the test runs.
     return error instanceof UsageError ? { ...read, problem: asOneLine(error.message, error.hint) } : read;
   }
+}
+
+/** Lets a child find out which options the system's recipe uses as secrets, because the test's name must not have them. */
+async function learnSecrets(test: Test): Promise<void> {
+  await using child = new Child({ runtime: 'sim', interrupts: { kill: AbortSignal.timeout(LOADING_MS) } });
+  addSecrets(await child.call.secretsOf(test).catch(() => []));
 }
