@@ -126,3 +126,17 @@ test.each(KEEPING_A_MAJORITY)(
         expect(time - returnedAt, what).toBeGreaterThanOrEqual(readyMs * 1e6);
   },
 );
+
+test.each([
+  [3, false],
+  [5, true],
+])(
+  'if the system needs a majority, a scenario kills a node only if one remains of %i',
+  async (nodes, kills) => {
+    const options = { runtime: 'sim', time: 10_000, rate: 30, quorum: 'never', seed: 1 } as const;
+    const prepared = await prepare('raft', { ...options, nodes, nemesis: 'restarted-successor' });
+    const { annotations } = await runTest({ ...prepared, system: { ...prepared.system, needs: 'majority' } });
+    const has = (pattern: RegExp): boolean => annotations.some(({ what }) => pattern.test(what));
+    expect([has(/^kill /), has(/a majority must stay up, and it needs n\d/)]).toEqual([kills, !kills]);
+  },
+);

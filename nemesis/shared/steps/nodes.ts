@@ -2,7 +2,7 @@ import type { Node, NodeState } from '../../../harness/runtime.ts';
 import { evidenceOfState } from '../evidence.ts';
 import { losePower } from '../power-loss.ts';
 import type { Crash, ScenarioCluster } from '../scenario-cluster.ts';
-import { untilRejoined } from './quorums.ts';
+import { requireMajorityWithout, untilRejoined } from './quorums.ts';
 import { actOn, markAffected, noteStep, type ScenarioState } from './state.ts';
 
 /**
@@ -115,6 +115,7 @@ async function takeDown(
   if (nodes.length === 0) return;
   const rejoining = untilRejoined(state);
   if (rejoining) await rejoining;
+  if (leaves === 'dead' && state.context.scenario.haveRejoined) await requireMajorityWithout(state, nodes);
   const { context, down, effects, observations } = state;
   let applying: Promise<void> | undefined;
   for (const node of nodes) {

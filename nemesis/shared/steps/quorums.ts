@@ -1,7 +1,7 @@
 import type { FrozenFaults } from '../../../harness/fault.ts';
 import { majorityOf } from '../../../harness/quorum.ts';
 import { CLIENTS, type Link, type Node, type NodeState } from '../../../harness/runtime.ts';
-import type { ScenarioCluster } from '../scenario-cluster.ts';
+import { ScenarioAborted, type ScenarioCluster } from '../scenario-cluster.ts';
 import { noteStep, type ScenarioState } from './state.ts';
 import type { Impairment } from './undo-stack.ts';
 import { sleep, until } from './waiting.ts';
@@ -46,6 +46,19 @@ export function untilRejoined(state: ScenarioState): Promise<unknown> | undefine
     return returns.checked === returns.count || undefined;
   };
   return until(state, 'the return of all connected nodes to their cluster', look, REJOIN.withinMs);
+}
+
+/**
+ * Throws `ScenarioAborted` if no connected majority would remain without these nodes. A cluster that expels its absent
+ * members cannot recover from the death of such nodes, however soon they are restarted.
+ */
+export async function requireMajorityWithout(state: ScenarioState, dying: readonly Node[]): Promise<void> {
+  const { nodes } = state.context;
+  const others = nodes.filter((node) => !dying.includes(node));
+  if (largestHealthyGroup(others, await conditionOf(state)).length < majorityOf(nodes.length))
+    throw new ScenarioAborted(
+      `a majority must stay up, and it needs ${dying.map(({ name }) => name).join(' ')}`,
+    );
 }
 
 /** Implements {@link ScenarioCluster.heal}. */
