@@ -221,12 +221,14 @@ test('an explanation says that a client polled a value, or that none did, only i
         load.calls.filter(
           ({ outcome, polled }) => outcome === 'ok' && polled?.some(([, one]) => one === Number(value)),
         );
-      for (const { explanation, impossible } of anomalies) {
+      const untrue = anomalies.filter(({ explanation, impossible }) => {
         const [, early] = /polled (\d+) from log x before/.exec(explanation) ?? [];
         const [, lost] = /no client polled (\d+),/.exec(explanation) ?? [];
-        if (early) expect(pollsOf(early), explanation).toContain(load.calls[impossible as number]);
-        if (lost) expect(pollsOf(lost), explanation).toEqual([]);
-      }
+        return early
+          ? !pollsOf(early).includes(load.calls[impossible as number])
+          : lost && pollsOf(lost).length > 0;
+      });
+      expect(untrue).toEqual([]);
     }),
     { numRuns: runs(1000) },
   );
