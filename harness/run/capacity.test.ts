@@ -22,6 +22,8 @@ test.each([
     }),
   );
   expect(() => requireCapacity(prepared, { ...room, memory: 0.6e9 })).toThrow('in 0.6 GB of memory');
+  expect(() => requireCapacity(prepared, { ...room, memory: 0.3e9 })).toThrow('must remember its keys');
+  expect(whyFull(prepared, 0.3e9, { ...room, disk: 0.1e9 })).toContain('the disk');
 });
 
 test.each([
@@ -32,9 +34,9 @@ test.each([
   'a test of %s with the recommended length is accepted, and is not cut short',
   async (workload, bytesPerOperation) => {
     const prepared = await night({ workload });
-    const gigabytes = fc.integer({ min: 1, max: 40 }).map((count) => count * 1e9);
+    const sizes = fc.integer({ min: 3, max: 400 }).map((count) => count * 1e8);
     await fc.assert(
-      fc.property(gigabytes, gigabytes, (disk, memory) => {
+      fc.property(sizes, sizes, (disk, memory) => {
         let seconds = 8 * 3600;
         try {
           requireCapacity(prepared, { disk, memory });

@@ -16,8 +16,8 @@ export interface Room {
 
 type Test = Pick<PreparedTest, 'plan' | 'workload'>;
 
-/** A test with fewer operations is never refused. */
-const LONG_OPERATIONS = 1e6;
+/** A test whose history has fewer bytes is never refused or cut short. */
+const LONG_BYTES = 1e6 * BYTES_PER_OPERATION;
 /** Events are numbered with 32-bit integers. This leaves room for the final phase. */
 const MAX_OPERATIONS = 9e8;
 /**
@@ -58,7 +58,7 @@ function checkable({ plan, workload }: Test, memory: number): { most: number; wh
   const remedy = 'run several shorter tests, as `labrys nightly` does';
   if (division === undefined)
     return { most: whole, why: `the history of ${workload.name} is checked as a whole, in ${room}`, remedy };
-  if ((workload.operationsPerKey?.(options) ?? 0) > whole)
+  if (spare > 0 && (workload.operationsPerKey?.(options) ?? 0) > whole)
     return {
       most: whole,
       why: `its keys are used for so long that the history must be checked as a whole, in ${room}`,
@@ -77,11 +77,12 @@ function checkable({ plan, workload }: Test, memory: number): { most: number; wh
 export function requireCapacity(test: Test, { disk, memory }: Room): void {
   const { perSecond = 0, seconds = 0, operations: selected } = test.plan.phases[0] ?? {};
   const operations = perSecond * seconds;
-  if (operations < LONG_OPERATIONS || selected) return;
+  const short = LONG_BYTES / bytesPerOperation(test);
+  if (operations < short || selected) return;
   const about = `the test would have about ${formatCount(Math.round(operations))} operations`;
   const onDisk = (disk - RESERVE.bytes) / (1 + RESERVE.share) / bytesPerOperation(test);
   const { most, why, remedy } = checkable(test, memory);
-  const fitting = Math.max(LONG_OPERATIONS, Math.min(onDisk, most));
+  const fitting = Math.max(short, Math.min(onDisk, most));
   if (operations <= fitting) return;
   const shorter = `Use --time ${Math.max(1, Math.floor((0.9 * fitting) / perSecond / 60))}m or a lower --rate`;
   const needed = gigabytes(operations * bytesPerOperation(test) * (1 + RESERVE.share) + RESERVE.bytes);
@@ -107,12 +108,11 @@ export function requireCapacity(test: Test, { disk, memory }: Room): void {
  * @param room the room that is left on the disk, and the memory that was free when the test began
  */
 export function whyFull(test: Test, bytes: number, room: Room): string | undefined {
-  const operations = bytes / bytesPerOperation(test);
-  if (operations < LONG_OPERATIONS) return undefined;
+  if (bytes < LONG_BYTES) return undefined;
   if (room.disk < RESERVE.bytes + RESERVE.share * bytes)
     return `the disk has only ${gigabytes(room.disk)} free`;
   const { most, why } = checkable(test, room.memory);
-  return operations > most ? `${why}, which is too little for more` : undefined;
+  return bytes / bytesPerOperation(test) > most ? `${why}, which is too little for more` : undefined;
 }
 
 /**
@@ -123,7 +123,7 @@ export function watchCapacity(test: Test, folder: string, onFull: (reason: strin
   const { memory } = roomIn(folder);
   const timer = setInterval(() => {
     const { size = 0 } = statSync(join(folder, 'history.jsonl'), { throwIfNoEntry: false }) ?? {};
-    if (size < LONG_OPERATIONS * BYTES_PER_OPERATION) return;
+    if (size < LONG_BYTES) return;
     keepHeapSmall();
     const reason = whyFull(test, size, { ...roomIn(folder), memory });
     if (reason === undefined) return;
