@@ -38,7 +38,7 @@ function select(
 ): readonly PlannedProblem[] {
   const now = new Date().toISOString();
   return entries.flatMap(({ signature, reason, issue, when, until }) => {
-    const symptom = withoutPrefix(currentMask().data(signature), prefix);
+    const symptom = withoutPrefix(signature, prefix) ?? withoutPrefix(currentMask().data(signature), prefix);
     return symptom === undefined || hasExpired({ until }, now)
       ? []
       : { symptom, reason, issue, when, until, source };

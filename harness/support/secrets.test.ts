@@ -40,6 +40,9 @@ test.each([
   ['Zr5-made-up', '<users><password>Zr5-made-up</password></users>'],
   ['Zr6-made-up', "CREATE USER app WITH PASSWORD 'Zr6-made-up';"],
   ['Zr7-made-up', "CREATE USER app IDENTIFIED BY 'Zr7-made-up';"],
+  ['Zr8&made-up', 'export PASSWORD=Zr8&made-up # for tests'],
+  ['Zr9-made-up\\', 'password="Zr9-made-up\\"'],
+  ["Zr0'made-up", "ALTER USER app PASSWORD 'Zr0''made-up'"],
 ])('the secret %s is found in a file', (secret, text) => {
   addRecipe({ command: ['server'], files: { conf: text } });
   expect(masked(`it is ${secret}`)).toBe('it is [masked]');
@@ -79,8 +82,9 @@ test('paths, commits and ordinary settings are not secrets', () => {
   };
   addVariables(variables);
   addRecipe({ command: ['server', '--auth', 'scram-sha-256', '--no-password', '--listen-address'] });
+  addRecipe({ command: ['server', '-bypass', 'replica-1'], files: { run: 'PASSWORD=$ADMIN_PW\n' } });
   addOptions({ 'key-type': 'big-integer', secrets: 'SOME_NAME', shardKey: 'userId' });
-  const text = `${Object.values(variables).join(' ')} scram-sha-256 --listen-address big-integer SOME_NAME userId`;
+  const text = `${Object.values(variables).join(' ')} scram-sha-256 --listen-address big-integer SOME_NAME userId replica-1 $ADMIN_PW`;
   expect(masked(text)).toBe(text);
 });
 

@@ -30,7 +30,7 @@ const OF_PROJECT = /^(GIT_(AUTHOR|COMMITTER)_|npm_package_)|(^|_)(SHA1?|COMMIT|R
 const SETTING = String.raw`(?:pass(?:word|wd|phrase)?|pwd|secret|token|credentials?|masterauth|(?:api|access|master|private|secret)[_.-]?key|dsn|webhook)`;
 const SECRET_OPTION = new RegExp(`${SETTING}$`, 'i');
 /** Matches a word of a command such as `--password`, and captures the value if an equals sign follows. */
-const SECRET_FLAG = new RegExp(String.raw`^-[\w.-]{0,60}${SETTING}(?:=(.*))?$`, 'is');
+const SECRET_FLAG = new RegExp(String.raw`^-(?!-?no-|.*bypass$)[\w.-]{0,60}${SETTING}(?:=(.*))?$`, 'is');
 /** Matches the names of options that hold a secret unless their value is a word or a number, as in `shard-key=id`. */
 const KEY_OPTION = /(key|salt|pepper|cookie)$/i;
 const WORDS = /^([a-z]+|\d+)([A-Z][a-z]+|[_.-]([a-z]+|\d+))*$/;
@@ -38,15 +38,15 @@ const WORDS = /^([a-z]+|\d+)([A-Z][a-z]+|[_.-]([a-z]+|\d+))*$/;
 const FIELD_KEY = /(partition|shard|sharding|sort|primary|foreign|range|routing)[_.-]?key$/i;
 /** Matches the value of such a setting in a command, a configuration file or a connection string. */
 const SECRET_SETTING = new RegExp(
-  String.raw`(?:${SETTING}["']?[ \t]*[=:][ \t]*|(?:--|^[ \t]*)[\w.-]{0,60}${SETTING}[ \t]+)(?:"((?:[^"\\\n]|\\.)+)"|'([^'\n]+)'|([^\s"'$=:-][^\s"';&]*))`,
+  String.raw`(?:${SETTING}["']?[ \t]*[=:][ \t]*|(?:--|^[ \t]*)[\w.-]{0,60}${SETTING}[ \t]+)(?:"((?:[^"\\\n]|\\.)+|[^"\n]+)"|'([^'\n]+)'|([^\s"'$=:-][^\s"';&]*))`,
   'gim',
 );
 /**
- * Matches the other ways in which a file gives a secret: as the only word after a name, whatever its punctuation, as an
- * element of XML, or in a statement of SQL.
+ * Matches the other ways in which a file gives a secret: as the only word after a name, unless it refers to a variable,
+ * as an element of XML, or in a statement of SQL.
  */
 const SECRET_IN_FILE = new RegExp(
-  String.raw`^[ \t]*[\w.-]{0,60}${SETTING}[ \t]*[=:][ \t]*([^\s"']\S*)[ \t\r]*$|<[\w.-]{0,60}${SETTING}>([^<\n]+)<|\b(?:password|identified by) +'([^'\n]+)'`,
+  String.raw`^[ \t]*(?:export )?[\w.-]{0,60}${SETTING}[ \t]*[=:][ \t]*(?!\$\{|\$\w+\s*$)([^\s"']\S*)(?:[ \t]+#.*|[ \t\r]*)$|<[\w.-]{0,60}${SETTING}>([^<\n]+)<|\b(?:password|identified by) +'((?:[^'\n]|'')+)'`,
   'gim',
 );
 
@@ -138,7 +138,8 @@ export function addSettings(text: string): void {
 function addMatches(text: string, pattern: RegExp): void {
   for (const [, ...values] of text.matchAll(pattern))
     for (const value of values)
-      if (value !== undefined && !isPath(value)) addSecrets([value, value.replaceAll(/\\(["\\])/g, '$1')]);
+      if (value !== undefined && !isPath(value))
+        addSecrets([value, value.replaceAll(/\\(["\\])|'(')/g, '$1$2')]);
 }
 
 /** Adds the secrets among the options of a system or a workload. */
