@@ -79,6 +79,8 @@ export function nodeSteps(state: ScenarioState): NodeSteps {
       }),
     async killWhileSending(node, peers, ms) {
       if (node.mute && peers.length > 0) {
+        // Only a restart ends the muting, so the kill must not be refused afterward.
+        if (state.context.scenario.haveRejoined) await requireMajorityWithout(state, [node]);
         node.mute(peers.map(({ name }) => name));
         noteStep(state, `drop the last messages from ${node.name} to`, peers);
         await time.sleep(ms);
