@@ -105,7 +105,12 @@ export function workloadConformance<Ops extends Operations, Options extends obje
     const generator = generatorOf(workload.main(options, seeded(seed).fork('main')));
     const main =
       only === 'final' ? [] : simulate(generator, object, { ...settings, seed, operations: length });
-    const source = workload.final?.(options, seeded(seed).fork('final'), only ? undefined : generator);
+    const source = workload.final?.(
+      options,
+      seeded(seed).fork('final'),
+      only ? undefined : generator,
+      models,
+    );
     const final =
       source === undefined ? [] : simulate(source, object, { ...settings, seed, operations: 10_000 });
     const end = main.at(-1)?.time ?? 0;
