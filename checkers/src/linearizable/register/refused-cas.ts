@@ -240,10 +240,7 @@ function* groupEvents(
   const keyOf = (event: number): number =>
     (event > 0 ? values[VALUE_FIELDS * (event - 1) + KEY] : refusals[REFUSAL_FIELDS * (-1 - event) + 3]) - 1;
   const groups = grouped(keys, (add) => {
-    for (let at = 0; at < events.length; at++) {
-      const k = events[at] === 0 ? -1 : keyOf(events[at]);
-      if (k >= 0) add(k, events[at]);
-    }
+    for (const event of events) if (event !== 0 && keyOf(event) >= 0) add(keyOf(event), event);
   });
   for (let k = 0; k < keys; k++) if (groups.start[k] < groups.start[k + 1]) yield [k, membersOf(groups, k)];
 }
