@@ -48,6 +48,11 @@ test.each([
   expect(masked(`it is ${secret}`)).toBe('it is [masked]');
 });
 
+test('the value of a flag is a secret even if it ends like a harmless flag', () => {
+  addRecipe({ command: ['server', '--password=Zt1&bypass'] });
+  expect(masked('it is Zt1&bypass')).toBe('it is [masked]');
+});
+
 test('a secret is found after a flag with one dash, and in the value of a header', () => {
   addRecipe({
     command: ['server', '-token', 'Zs1-made-up', '--master-key', 'Zs2-made-up'],

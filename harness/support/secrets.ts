@@ -30,7 +30,7 @@ const OF_PROJECT = /^(GIT_(AUTHOR|COMMITTER)_|npm_package_)|(^|_)(SHA1?|COMMIT|R
 const SETTING = String.raw`(?:pass(?:word|wd|phrase)?|pwd|secret|token|credentials?|masterauth|(?:api|access|master|private|secret)[_.-]?key|dsn|webhook)`;
 const SECRET_OPTION = new RegExp(`${SETTING}$`, 'i');
 /** Matches a word of a command such as `--password`, and captures the value if an equals sign follows. */
-const SECRET_FLAG = new RegExp(String.raw`^-(?!-?no-|.*bypass$)[\w.-]{0,60}${SETTING}(?:=(.*))?$`, 'is');
+const SECRET_FLAG = new RegExp(String.raw`^-(?!-?no-|[\w.-]*bypass$)[\w.-]{0,60}${SETTING}(?:=(.*))?$`, 'is');
 /** Matches the names of options that hold a secret unless their value is a word or a number, as in `shard-key=id`. */
 const KEY_OPTION = /(key|salt|pepper|cookie)$/i;
 const WORDS = /^([a-z]+|\d+)([A-Z][a-z]+|[_.-]([a-z]+|\d+))*$/;
@@ -134,7 +134,7 @@ export function addSettings(text: string): void {
   addMatches(text, SECRET_SETTING);
 }
 
-/** Adds what the groups of a pattern capture in a text, both as it is written and without the escapes of quotes. */
+/** Adds each text that a group of the pattern captures, both as it is written and with its quotes unescaped. */
 function addMatches(text: string, pattern: RegExp): void {
   for (const [, ...values] of text.matchAll(pattern))
     for (const value of values)
