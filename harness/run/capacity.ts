@@ -17,13 +17,12 @@ export interface Room {
 type Test = Pick<PreparedTest, 'plan' | 'workload'>;
 
 /** A test whose history has fewer bytes is never refused or cut short. */
-const LONG_BYTES = 1e6 * BYTES_PER_OPERATION;
+const MIN_WATCHED_BYTES = 1e6 * BYTES_PER_OPERATION;
 /** Events are numbered with 32-bit integers. This leaves room for the final phase. */
 const MAX_OPERATIONS = 9e8;
 /**
- * The memory that a long test needs besides what Labrys has used for planning it, in bytes. `base` does not depend on its
- * length. The others are for each operation, if the history is checked in parts, or as a whole. The last figure is that of
- * transactions, which need the most.
+ * The memory that a long test needs after it has been planned, in bytes. Every such test needs `base`. Each operation adds
+ * `inParts` if the history is checked in parts, and `whole` otherwise, which is the figure for transactions.
  */
 const MEMORY = { base: 4e8, inParts: 10, whole: 500 };
 /** The two lines of a transaction take about this many bytes. */
@@ -77,7 +76,7 @@ function checkable({ plan, workload }: Test, memory: number): { most: number; wh
 export function requireCapacity(test: Test, { disk, memory }: Room): void {
   const { perSecond = 0, seconds = 0, operations: selected } = test.plan.phases[0] ?? {};
   const operations = perSecond * seconds;
-  const short = LONG_BYTES / bytesPerOperation(test);
+  const short = MIN_WATCHED_BYTES / bytesPerOperation(test);
   if (operations < short || selected) return;
   const about = `the test would have about ${formatCount(Math.round(operations))} operations`;
   const onDisk = (disk - RESERVE.bytes) / (1 + RESERVE.share) / bytesPerOperation(test);
@@ -85,20 +84,13 @@ export function requireCapacity(test: Test, { disk, memory }: Room): void {
   const fitting = Math.max(short, Math.min(onDisk, most));
   if (operations <= fitting) return;
   const shorter = `Use --time ${Math.max(1, Math.floor((0.9 * fitting) / perSecond / 60))}m or a lower --rate`;
-  const needed = gigabytes(operations * bytesPerOperation(test) * (1 + RESERVE.share) + RESERVE.bytes);
-  throw onDisk < most
-    ? new UsageError(
-        `${about}, for which it needs ${needed}, but the disk has only ${gigabytes(disk)} free`,
-        {
-          hint: `${shorter}, or choose another disk with --results.`,
-        },
-      )
-    : new UsageError(
-        `${about}, but only ${formatCount(Math.floor(fitting))} can be checked, because ${why}`,
-        {
-          hint: `${shorter}, or ${remedy}.`,
-        },
-      );
+  if (onDisk < most) {
+    const needed = gigabytes(operations * bytesPerOperation(test) * (1 + RESERVE.share) + RESERVE.bytes);
+    const message = `${about}, for which it needs ${needed}, but the disk has only ${gigabytes(disk)} free`;
+    throw new UsageError(message, { hint: `${shorter}, or choose another disk with --results.` });
+  }
+  const message = `${about}, but only ${formatCount(Math.floor(fitting))} can be checked, because ${why}`;
+  throw new UsageError(message, { hint: `${shorter}, or ${remedy}.` });
 }
 
 /**
@@ -108,7 +100,7 @@ export function requireCapacity(test: Test, { disk, memory }: Room): void {
  * @param room the room that is left on the disk, and the memory that was free when the test began
  */
 export function whyFull(test: Test, bytes: number, room: Room): string | undefined {
-  if (bytes < LONG_BYTES) return undefined;
+  if (bytes < MIN_WATCHED_BYTES) return undefined;
   if (room.disk < RESERVE.bytes + RESERVE.share * bytes)
     return `the disk has only ${gigabytes(room.disk)} free`;
   const { most, why } = checkable(test, room.memory);
@@ -123,7 +115,7 @@ export function watchCapacity(test: Test, folder: string, onFull: (reason: strin
   const { memory } = roomIn(folder);
   const timer = setInterval(() => {
     const { size = 0 } = statSync(join(folder, 'history.jsonl'), { throwIfNoEntry: false }) ?? {};
-    if (size < LONG_BYTES) return;
+    if (size < MIN_WATCHED_BYTES) return;
     keepHeapSmall();
     const reason = whyFull(test, size, { ...roomIn(folder), memory });
     if (reason === undefined) return;
