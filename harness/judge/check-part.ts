@@ -14,7 +14,7 @@ export interface PartToCheck {
   readonly part: Part;
   readonly annotations: readonly Annotation[];
   readonly plan: Pick<Plan, 'nodes' | 'clients' | 'requires'>;
-  /** What the earlier parts have shown. An event that has occurred need not be looked for again. */
+  /** The results of the required events in the earlier parts. An event that has occurred need not be looked for again. */
   readonly seen: SeenEvents;
   /** The time limit for each checker, in milliseconds. */
   readonly ms: number;
@@ -27,7 +27,7 @@ export interface CheckedPart {
   readonly checks: readonly Checked[];
   readonly endState: EndState;
   readonly isolated: Health['isolated'];
-  /** What this part and the earlier ones show. */
+  /** The results of the required events in this part and the earlier ones. */
   readonly seen: SeenEvents;
 }
 

@@ -131,7 +131,7 @@ test.each([
   [3, false],
   [5, true],
 ])(
-  'if the system needs a majority, a scenario kills a node only if one remains of %i',
+  'if the system needs a majority, a scenario on %i nodes kills one only if a majority remains',
   async (nodes, kills) => {
     const options = { runtime: 'sim', time: 10_000, rate: 30, quorum: 'never', seed: 1 } as const;
     const prepared = await prepare('raft', { ...options, nodes, nemesis: 'restarted-successor' });

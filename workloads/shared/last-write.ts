@@ -32,7 +32,10 @@ const NUMBERS = Array.from({ length: MAX_TRIES }, (_, attempt) => 1e9 + attempt)
 /** The initial interval between two reads on one node, in ns. The interval doubles as the reads are repeated. */
 const RETRY_NS = 100e6;
 
-/** The last write waits at most this long for the other final operations, in ns. The phase has 20 s besides `within`. */
+/**
+ * The last write waits at most this long for the other final operations, in ns. It must be less than the 20 s that the
+ * final phase lasts in addition to `within`.
+ */
 const MAX_DELAY_NS = 15e9;
 
 /**

@@ -184,7 +184,7 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
-    // A read needs a consumer, and so the metadata. If only the reads fail, the server counts as left behind.
+    // A read creates a consumer, which needs a leader for the metadata. If only reads fail, the server counts as left behind.
     signature: [
       ...kindsOf(
         '*/progress',

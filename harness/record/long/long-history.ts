@@ -57,8 +57,8 @@ interface Open extends Invoked {
 
 /**
  * Reads the history that Labrys has recorded at `path`, in linear time. The memory that it needs grows with the number
- * of keys, of different errors and of operations that timed out. Rejects with a `UsageError` or a `MalformedHistory` if the file is not
- * a history in order.
+ * of keys, of different errors and of operations that timed out. Rejects with a `UsageError` or a `MalformedHistory` if
+ * the file is not a history in order.
  */
 export async function scanHistory(path: string, options: ScanOptions): Promise<RunHistory> {
   const { division, deadlineMs, signal, bytesPerSample = statSync(path).size / SAMPLED } = options;

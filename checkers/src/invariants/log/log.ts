@@ -378,7 +378,7 @@ function judgeLog(
   const places = new Map<Offset, Place>();
   /** The values that were shown at an offset that another value had taken. */
   const displaced = new Set<string>();
-  /** Returns the entry that an operation shows. If the offset holds another value, the operation says nothing about that. */
+  /** Returns the entry that an operation shows, or undefined if another value is already known at its offset. */
   const place = (op: Operation, { offset, value }: Entry): Place | undefined => {
     const known = places.get(offset as Offset);
     if (known && canonical(known.value) !== canonical(value)) {
