@@ -20,7 +20,13 @@ export interface Mishap {
   readonly to: number;
   /** Set if no fault can excuse the error. It has the status of the response, if there was one. */
   readonly surprise?: { readonly status?: number | undefined } | undefined;
+  /** The number of errors that this one stands for in the sample of a long history. The default is 1. */
+  readonly weight?: number | undefined;
 }
+
+/** Returns the number of errors that these mishaps stand for. */
+export const errorsIn = (mishaps: readonly Mishap[]): number =>
+  mishaps.reduce((sum, { weight = 1 }) => sum + weight, 0);
 
 /** The maximum time that Labrys takes to detect a crash, in nanoseconds. */
 const CRASH_NOTICED = 5e9;
@@ -96,15 +102,16 @@ export function groupsOf(
   const inOrder = mishaps.toSorted((a, b) => a.to - b.to);
   const kindOf = ({ message, surprise }: Mishap): string => `${surprise?.status} ${kindOfError(message)}`;
   return [...Map.groupBy(inOrder, kindOf).values()]
-    .toSorted((a, b) => (first === 'largest' ? b.length - a.length : a.length - b.length))
+    .map((alike) => ({ alike, total: errorsIn(alike) }))
+    .toSorted((a, b) => (first === 'largest' ? b.total - a.total : a.total - b.total))
     .slice(0, MAX_GROUPS)
-    .map((alike) => {
+    .map(({ alike, total }) => {
       const { message, to, surprise } = alike[0] as Mishap;
       const accept =
         surprise?.status && `, or \`accept: [${surprise.status}]\` in the request if it is an answer`;
       return {
         message: message.slice(0, MAX_MESSAGE),
-        count: alike.length,
+        count: total,
         operations: [...new Set(alike.map(({ what }) => what))],
         nodes: [...new Set(alike.flatMap(({ node }) => node ?? []))].toSorted(),
         first: to / 1e9,
@@ -124,7 +131,8 @@ export function unexplainedFindings(mishaps: readonly Mishap[], overload?: Overl
   const [shown] = groupsOf(worst);
   if (shown === undefined) return [];
   const isOutage = worst === mishaps;
-  const reason = `${plural(mishaps.length, 'error')} occurred that no fault explains`;
+  const total = errorsIn(mishaps);
+  const reason = `${plural(total, 'error')} occurred that no fault explains`;
   const why =
     worst === damage
       ? 'Only a fault that damages files explains an error about damaged data.'
@@ -135,12 +143,12 @@ export function unexplainedFindings(mishaps: readonly Mishap[], overload?: Overl
     isOutage && overload
       ? `However, ${describeOverload(overload)}, so repeat the test when it has less to do.`
       : `If it is normal, declare ${shown.declaration}.`;
-  const which = shown.count === mishaps.length ? 'The error was' : 'One of them was';
+  const which = shown.count === total ? 'The error was' : 'One of them was';
   return [
     {
       what: 'errors that no fault explains',
       required: 'none',
-      seen: count(mishaps.length),
+      seen: count(total),
       enough: false,
       shortfall: `${reason}. ${which} “${shown.message}”, first at ${moment(shown.first)}. ${why} ${advice}`,
       reason,

@@ -21,6 +21,7 @@ import { readRun } from '../report/run-files.ts';
 import { errors } from '../report/sections/errors.ts';
 import { runTest } from '../run/run-test.ts';
 import type { AnyWorkload } from '../workload.ts';
+import { unavailableIn } from './availability.ts';
 import { checkPart } from './check-part.ts';
 import { check, type Subject } from './check.ts';
 import { checkInParts } from './in-parts.ts';
@@ -222,6 +223,11 @@ test.each([
   });
   expect(read.history.outcome.filter((one) => one === FAIL).length).toBeLessThan(0.8 * failed);
   expect(errors(read.history)).toEqual(errors(history));
+  expect(whole.explained).toBeDefined();
+  expect(result.explained).toEqual(whole.explained);
+  expect(unavailableIn(read.history, run.plan.deadlineMs)).toEqual(
+    unavailableIn(history, run.plan.deadlineMs),
+  );
   expect(result.metrics.overlappedFaults / overlappedFaults).toBeCloseTo(1, 1);
   expect(result.metrics.latencyMs.p50 / latencyMs.p50).toBeCloseTo(1, 0);
   expect(result.sentence.includes('can hide a violation')).toBe(division.overlap > 0);

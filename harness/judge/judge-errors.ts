@@ -13,7 +13,14 @@ import {
 } from '../support/error-kinds.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { countWithoutEvaluations } from './evaluations.ts';
-import { AFTER_STALL_NS, damageIn, disturbancesIn, expectedIn, type Mishap } from './explanations.ts';
+import {
+  AFTER_STALL_NS,
+  damageIn,
+  disturbancesIn,
+  errorsIn,
+  expectedIn,
+  type Mishap,
+} from './explanations.ts';
 
 /** The errors of a run's operations, apart from normal refusals. */
 export interface JudgedErrors {
@@ -104,14 +111,20 @@ export function judgeErrors(
     if (to === Infinity || (what === callbacks?.f && withdrawn.has(key[id] as number))) continue;
     const isRefusal =
       outcome[id] === FAIL ? !isTimeout[index] && !unexpected.has(message) : routine.has(message);
-    const mishap = { what, message, from, to, node: nodes[node[id] as number] };
-    for (let left = history.weights?.[id] ?? 1; left > 0; left--)
-      add(mishap, isRefusal, isDamage[index] === true);
+    const mishap = {
+      what,
+      message,
+      from,
+      to,
+      node: nodes[node[id] as number],
+      weight: history.weights?.[id],
+    };
+    add(mishap, isRefusal, isDamage[index] === true);
   }
   for (const { time: from, until: to, ...hidden } of end.hiddenErrors ?? [])
     add({ ...hidden, from, to }, false, soundsLikeDamage(hidden.message));
   const most = Math.max(MAX_SLOW.operations, MAX_SLOW.share * countWithoutEvaluations(history, annotations));
-  return slow.length <= most ? found : { ...found, unexplained: [...found.unexplained, ...slow] };
+  return errorsIn(slow) <= most ? found : { ...found, unexplained: [...found.unexplained, ...slow] };
 }
 
 /**
