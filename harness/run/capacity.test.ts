@@ -26,6 +26,13 @@ test.each([
   expect(whyFull(prepared, 0.3e9, { ...room, disk: 0.1e9 })).toContain('the disk');
 });
 
+test('a long test of transactions needs more memory than one of registers', async () => {
+  const small = { ...room, memory: 1.1e9 };
+  const [registers, transactions] = [await night(), await night({ workload: 'list-append' })];
+  expect(() => requireCapacity(registers, small)).not.toThrow();
+  expect(() => requireCapacity(transactions, small)).toThrow('in 1.1 GB of memory');
+});
+
 test.each([
   ['register', 220],
   ['list-append', 500],

@@ -21,20 +21,25 @@ const MIN_WATCHED_BYTES = 1e6 * BYTES_PER_OPERATION;
 /** Events are numbered with 32-bit integers. This leaves room for the final phase. */
 const MAX_OPERATIONS = 9e8;
 /**
- * The memory that a long test needs after it has been planned, in bytes. Every such test needs `base`. Each operation adds
- * `inParts` if the history is checked in parts, and `whole` otherwise, which is the figure for transactions.
+ * What a long test needs after it has been planned, in bytes: the two lines of an operation on the disk, and the memory that
+ * does not depend on the length of the test.
  */
-const MEMORY = { base: 4e8, inParts: 10, whole: 500 };
-/** The two lines of a transaction take about this many bytes. */
-const BYTES_PER_TRANSACTION = 500;
+const NEEDS = {
+  simple: { disk: BYTES_PER_OPERATION, memory: 4e8 },
+  transactions: { disk: 500, memory: 7e8 },
+};
+/** The bytes of memory that each operation adds. The figure for a history that is checked as a whole is that of transactions. */
+const MEMORY_PER_OPERATION = { inParts: 10, whole: 500 };
 /** A load is stopped when the disk has less room than `bytes` plus this share of the history, for the final phase. */
 const RESERVE = { bytes: 2 ** 28, share: 1 / 20 };
 const POLL_MS = 2000;
 
 const gigabytes = (bytes: number): string => `${(bytes / 1e9).toFixed(1)} GB`;
 
-const bytesPerOperation = ({ workload }: Test): number =>
-  workload.operationsPerKey && !workload.hasRegisters ? BYTES_PER_TRANSACTION : BYTES_PER_OPERATION;
+const needsOf = ({ workload }: Test) =>
+  workload.operationsPerKey && !workload.hasRegisters ? NEEDS.transactions : NEEDS.simple;
+
+const bytesPerOperation = (test: Test): number => needsOf(test).disk;
 
 /** Measures the room for a test whose results go to `folder`, which need not exist yet. */
 export function roomIn(folder: string): Room {
@@ -48,11 +53,12 @@ export function roomIn(folder: string): Room {
 }
 
 /** Returns the most operations that can be checked with this much memory, with the reason and the remedy. */
-function checkable({ plan, workload }: Test, memory: number): { most: number; why: string; remedy: string } {
+function checkable(test: Test, memory: number): { most: number; why: string; remedy: string } {
+  const { plan, workload } = test;
   const division = divisionOf(plan, workload);
   const options = { ...workload.defaults, ...plan.workload.options };
-  const spare = Math.max(0, memory - MEMORY.base);
-  const whole = spare / MEMORY.whole;
+  const spare = Math.max(0, memory - needsOf(test).memory);
+  const whole = spare / MEMORY_PER_OPERATION.whole;
   const room = `${gigabytes(memory)} of memory`;
   const remedy = 'run several shorter tests, as `labrys nightly` does';
   if (division === undefined)
@@ -63,7 +69,7 @@ function checkable({ plan, workload }: Test, memory: number): { most: number; wh
       why: `its keys are used for so long that the history must be checked as a whole, in ${room}`,
       remedy: 'replace the keys sooner, as with --with perKey=250',
     };
-  const most = spare / MEMORY.inParts;
+  const most = spare / MEMORY_PER_OPERATION.inParts;
   return most < MAX_OPERATIONS
     ? { most, why: `the check must remember its keys in ${room}`, remedy }
     : { most: MAX_OPERATIONS, why: 'the events of a history are numbered with 31 bits', remedy };
