@@ -60,6 +60,20 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'secrets stay out of the resu
   });
 });
 
+test('a signature with a secret that only the recipe reveals can be copied to the known problems', async () => {
+  using folder = scratch();
+  const words = ['test', ...SYSTEM, '--option', 'mistake=forget', '--runtime', 'sim', '--seed', '1'];
+  const { stdout } = await labrys(...words, '--results', folder.path);
+  const signatures = Array.from(stdout.matchAll(/^ {2}signature +(.+)/gm), (match) => match[1]);
+  expect(signatures[0]).toContain('login=[masked]');
+
+  const config = join(folder.path, 'labrys.config.mjs');
+  const known = [{ signature: signatures, reason: 'The store forgets writes.' }];
+  writeFileSync(config, `export default ${JSON.stringify({ known })};`);
+  const again = await labrys(...words, '--results', folder.path, '--config', config);
+  expect(again.stdout).toContain('This violation is known.');
+});
+
 test('a Maelstrom program inherits only the harmless variables', async () => {
   using results = scratch();
   using folder = scratch();
