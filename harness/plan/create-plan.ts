@@ -1,4 +1,4 @@
-import { CONTROL } from '../workload.ts';
+import { CONTROL, FINAL_PHASE_MS } from '../workload.ts';
 import { UsageError } from '../errors.ts';
 import { APPLICATION_VARIANTS, linkIn } from '../fault.ts';
 import { CLIENTS } from '../runtime.ts';
@@ -27,7 +27,6 @@ import { scheduleFaults, scheduleInTurn, type PossibleFault } from './fault-sche
  */
 const defaults = {
   clients: 20,
-  finalSeconds: 20,
   deadlineMs: 3000,
   intervalMs: 2000,
   checkMs: 60_000,
@@ -192,7 +191,7 @@ function phases(
     operations,
   };
   if (finalWaitMs === undefined) return [main];
-  const seconds = defaults.finalSeconds + finalWaitMs / 1000;
+  const seconds = (FINAL_PHASE_MS + finalWaitMs) / 1000;
   return [main, { name: 'final', seconds, faultsAllowed: false }];
 }
 

@@ -4,7 +4,14 @@
  * ends with one more write, the "last write", and every responsive node must return it.
  */
 import type { Operations } from 'knossos-js';
-import type { Invocation, OperationGenerator, RequiredEvent, Source, Turn } from '../../harness/workload.ts';
+import {
+  FINAL_PHASE_MS,
+  type Invocation,
+  type OperationGenerator,
+  type RequiredEvent,
+  type Source,
+  type Turn,
+} from '../../harness/workload.ts';
 import { MAX_TRIES } from './final-reads.ts';
 import { withHint, type Evidence } from './kept-writes.ts';
 import { keyName } from './rotating-keys.ts';
@@ -32,11 +39,8 @@ const NUMBERS = Array.from({ length: MAX_TRIES }, (_, attempt) => 1e9 + attempt)
 /** The initial interval between two reads on one node, in ns. The interval doubles as the reads are repeated. */
 const RETRY_NS = 100e6;
 
-/**
- * The last write waits at most this long for the other final operations, in ns. It must be less than the 20 s that the
- * final phase lasts in addition to `within`.
- */
-const MAX_DELAY_NS = 15e9;
+/** The last write waits at most this long for the other final operations, in ns, so that it has 5 s for its attempts. */
+const MAX_DELAY_NS = (FINAL_PHASE_MS - 5000) * 1e6;
 
 /**
  * Returns a generator that runs the operations of `final` and then performs the last write. Each node is then read
