@@ -20,10 +20,17 @@ export const POWER_FAILURES = ['power-failure', 'torn-writes', 'lost-names'];
 export const evenWithoutFaults = (...signatures: readonly string[]): string[] =>
   signatures.flatMap((signature) => [signature, signature.replace('/', ' without faults/')]);
 
+/** The kinds of anomaly in which a session misses a write. The last two arise if only a node knows the order of the writes. */
+const MISSED_WRITES = [
+  'missed write',
+  'overwritten value',
+  'conflicting orders',
+  'read your writes',
+  'monotonic reads',
+];
+
 /** The signatures by which the workload `sessions` shows a violation of causal consistency. */
-export const CAUSAL_ANOMALIES = ['missed write', 'overwritten value', 'conflicting orders'].map(
-  (kind) => `sessions/causal/${kind}`,
-);
+export const CAUSAL_ANOMALIES = MISSED_WRITES.map((kind) => `sessions/causal/${kind}`);
 
 /** The dependency cycles that two primaries can cause. They never show an aborted or a half-finished transaction. */
 const CYCLES = ['G0', 'G1c', 'G-single-item', 'G-nonadjacent-item', 'G2-item'].flatMap((cycle) => [
@@ -34,6 +41,9 @@ const CYCLES = ['G0', 'G1c', 'G-single-item', 'G-nonadjacent-item', 'G2-item'].f
 
 /** The cycles that a read from an old snapshot can cause. Without the order of processes and of real time, they are legal. */
 const STALE_CYCLES = CYCLES.filter((cycle) => /-item-/.test(cycle));
+
+/** The cycles that violate sequential consistency. The last one is reported if the order of some writes is unknown. */
+const SESSION_CYCLES = [...CYCLES.filter((cycle) => cycle.endsWith('-process')), 'G-SI-process'];
 
 /** Returns the signatures of a table that lists the kinds of anomaly for each workload, whichever check finds them. */
 const signaturesFrom = (table: Readonly<Record<string, readonly string[]>>): readonly string[] =>
@@ -50,7 +60,7 @@ export const LOST_WRITES = signaturesFrom({
   counter: ['lost update'],
   'unique-ids': ['duplicate id'],
   bank: ['impossible balances'],
-  sessions: ['missed write', 'overwritten value', 'conflicting orders', 'lost', 'resurrected'],
+  sessions: [...MISSED_WRITES, ...SESSION_CYCLES, 'not sequential', 'lost', 'resurrected'],
   watch: ['skipped event', 'wrong copy', 'watchers disagree', 'lost', 'resurrected'],
 });
 

@@ -1,6 +1,8 @@
 /** Plants mistakes in the reference store, and compares their symptoms with the lists that known problems use. */
+import * as fc from 'fast-check';
+import { causal, check, sequential, type HistoryEvent } from 'knossos-js';
 import { expect, test } from 'vitest';
-import { LOST_WRITES, STALE_READS } from '../../docker/shared/signatures.ts';
+import { CAUSAL_ANOMALIES, LOST_WRITES, STALE_READS } from '../../docker/shared/signatures.ts';
 import { covers } from '../../harness/known-problem.ts';
 import { LOAD, runCell, type Cell } from '../catalog/cells.ts';
 import type { Mistake } from '../catalog/store/mistakes.ts';
@@ -20,6 +22,9 @@ const ROWS = {
 } as const satisfies Record<string, Cell['row']>;
 type RowName = keyof typeof ROWS;
 
+const notCovered = (found: readonly string[], listed: readonly string[]): string[] =>
+  found.filter((one) => !listed.some((signature) => covers({ signature }, one)));
+
 /** Runs one test for each mistake, and returns the signatures of their violations that `listed` does not cover. */
 async function unlisted(name: RowName, mistakes: readonly Mistake[], listed: readonly string[]) {
   const row = ROWS[name];
@@ -37,11 +42,40 @@ async function unlisted(name: RowName, mistakes: readonly Mistake[], listed: rea
     if (verdict === 'violation') for (const symptom of symptoms) found.add(`${row.workload}/${symptom.name}`);
   }
   expect(found.size).toBeGreaterThan(0);
-  return [...found].filter((one) => !listed.some((signature) => covers({ signature }, one)));
+  return notCovered([...found], listed);
 }
 
 test.for(Object.keys(ROWS) as RowName[])('every symptom of lost writes is listed: %s', async (name) => {
   expect(await unlisted(name, ['lose', 'forget', 'split'], LOST_WRITES)).toEqual([]);
+});
+
+// In a long test, some anomaly of a common kind stands for the others. A single loss can show as any kind.
+test.for(['causal', 'sequential'] as const)('every symptom of a rollback is listed: %s', async (model) => {
+  const step = fc.record({
+    process: fc.nat(2),
+    key: fc.constantFrom('x', 'y'),
+    f: fc.constantFrom('read', 'read', 'write', 'roll back'),
+  });
+  const lists = model === 'causal' ? [LOST_WRITES, CAUSAL_ANOMALIES] : [LOST_WRITES];
+  await fc.assert(
+    fc.asyncProperty(fc.array(step, { minLength: 20, maxLength: 40 }), async (steps) => {
+      const log: { key: string; value: number }[] = [];
+      const events = steps.flatMap(({ process, key, f }, i): HistoryEvent[] => {
+        if (f === 'roll back') return (log.pop(), []);
+        if (f === 'write') log.push({ key, value: i });
+        const value = log.findLast((entry) => entry.key === key)?.value ?? null;
+        const operation = { process, node: 'n1', f, key };
+        return [
+          { ...operation, index: 2 * i, time: 2 * i, type: 'invoke', value: f === 'write' ? i : null },
+          { ...operation, index: 2 * i + 1, time: 2 * i + 1, type: 'ok', value },
+        ];
+      });
+      const { anomalies } = await check(events, model === 'causal' ? causal() : sequential());
+      const found = anomalies.map(({ kind }) => `sessions/${model}/${kind}`);
+      expect(lists.flatMap((listed) => notCovered(found, listed))).toEqual([]);
+    }),
+    { numRuns: 2000 },
+  );
 });
 
 test.for(['register', 'set', 'counter', 'list-append'] as const)(

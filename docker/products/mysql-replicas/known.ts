@@ -9,7 +9,11 @@ export const known: readonly KnownProblem[] = [
     when: { during: ['leader change'] },
   },
   {
-    signature: [...CAUSAL_ANOMALIES, 'sessions/convergence/diverged', 'sessions/no verdict/convergence'],
+    signature: [
+      ...CAUSAL_ANOMALIES,
+      ...['diverged', 'lost', 'resurrected'].map((kind) => `sessions/convergence/${kind}`),
+      'sessions/no verdict/convergence',
+    ],
     reason:
       'A primary that has lost the name of its newest binary log reuses a GTID, and the replicas then skip that transaction.',
     issue: 'docker/products/mysql-replicas/README.md#known-problems',
