@@ -3,6 +3,7 @@
  * different workloads, and a swarm may choose any workload, so each list covers them all. test/products/signatures.slow.test.ts
  * plants each cause in a store, and compares what the workloads report with these lists.
  */
+import type { KnownProblem } from 'labrys';
 
 /** The signatures of a system that does not work again after the faults. Which one applies depends on what it did before. */
 export const NO_RECOVERY = ['*/recovery', '*/no verdict/recovery', '*/no verdict/could not run'];
@@ -63,6 +64,20 @@ export const LOST_WRITES = signaturesFrom({
   sessions: [...MISSED_WRITES, ...SESSION_CYCLES, 'not sequential', 'lost', 'resurrected'],
   watch: ['skipped event', 'wrong copy', 'watchers disagree', 'lost', 'resurrected'],
 });
+
+/**
+ * Returns a known loss of writes, and its effects on a watcher that derives its events by comparing the data with its own copy.
+ * Such a watcher sees old values again, and takes a lost key for a deleted one. The problem must not have a `message`.
+ */
+export const withComparingWatchers = (loss: KnownProblem): KnownProblem[] => [
+  loss,
+  { ...loss, signature: ['old', 'repeated', 'reordered'].map((kind) => `watch/watches/${kind} event`) },
+  {
+    ...loss,
+    signature: 'watch/watches/event without cause',
+    when: { ...loss.when, message: ['received the deletion of'] },
+  },
+];
 
 /**
  * The signatures that show a stale read. A counter that is too low looks the same whether the read was stale or an

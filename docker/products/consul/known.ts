@@ -1,14 +1,14 @@
 import type { KnownProblem } from 'labrys';
-import { EXITS, LOST_WRITES } from '../../shared/signatures.ts';
+import { EXITS, LOST_WRITES, withComparingWatchers } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
-  {
+  ...withComparingWatchers({
     signature: LOST_WRITES,
     reason:
       'A new server does not sync the name of its Raft log, so a power failure can erase all of its data.',
     issue: 'docker/products/consul/README.md',
     when: { options: { installation: ['fresh'] }, after: ['lost-names'] },
-  },
+  }),
   {
     signature: '*/crash',
     reason: 'A server can have a segmentation fault while Bolt rolls back a commit that has failed.',
