@@ -34,7 +34,7 @@ const MISSED_WRITES = [
 export const CAUSAL_ANOMALIES = MISSED_WRITES.map((kind) => `sessions/causal/${kind}`);
 
 /** The dependency cycles that two primaries can cause. They never show an aborted or a half-finished transaction. */
-const CYCLES = ['G0', 'G1c', 'G-single-item', 'G-nonadjacent-item', 'G2-item'].flatMap((cycle) => [
+export const CYCLES = ['G0', 'G1c', 'G-single-item', 'G-nonadjacent-item', 'G2-item'].flatMap((cycle) => [
   cycle,
   `${cycle}-process`,
   `${cycle}-realtime`,

@@ -37,12 +37,12 @@ export const known: readonly KnownProblem[] = [
     when: { versions: ['3.4.23', '3.5.16'], during: ['pause', 'stutter', 'zombie-leader'] },
   },
   {
-    signature: 'lease/*/lease ended early',
-    reason: 'A leader that was paused and then replaced revokes leases that its successor has renewed.',
+    signature: ['lease/*/lease ended early', 'lease/*/renewal denied'],
+    reason: 'A leader that was stalled and then replaced revokes leases that its successor has renewed.',
     issue: 'https://github.com/etcd-io/etcd/issues/15247',
     when: {
       versions: ['3.4', '3.5'],
-      after: ['pause', 'stutter', 'zombie-leader'],
+      after: ['pause', 'stutter', 'zombie-leader', 'slow-disk'],
       during: ['leader change'],
     },
   },

@@ -1,12 +1,13 @@
 import type { KnownProblem } from 'labrys';
-import { EXITS, NO_RECOVERY } from '../../shared/signatures.ts';
+import { CYCLES, EXITS, NO_RECOVERY } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
     signature: [
       'counter/counter bounds/surplus update',
       'set/set-full/duplicated',
-      'list-append/*/duplicate elements',
+      // A transaction that takes effect at two different times can lie on a cycle.
+      ...['duplicate elements', ...CYCLES].map((kind) => `list-append/*/${kind}`),
       ...['aborted read', 'stale read', 'lost write', 'not linearizable'].map(
         (kind) => `register/linearizable/${kind}`,
       ),
