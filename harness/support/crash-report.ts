@@ -261,6 +261,15 @@ const ownAssertion = (groups: readonly string[]): Found => ({
   frames: [],
 });
 
+/** MongoDB also asserts that calls succeed. The message then includes their error, which may be that the disk is full. */
+function mongoAssertion([heading = '', attributes = '']: readonly string[]): Found {
+  const [expression, error] = ['expr', 'error'].map(
+    (name) => new RegExp(String.raw`"${name}":"((?:[^"\\]|\\.)*)`).exec(attributes)?.[1],
+  );
+  const constant = expression === undefined ? heading : `${heading} ${expression}`;
+  return { ...ownAssertion([error === undefined ? constant : `${constant}: ${error}`]), constant };
+}
+
 /** Each format consists of the pattern of its first line, and a function that reads it. */
 const FORMATS: readonly (readonly [RegExp, Read])[] = [
   [
@@ -363,10 +372,7 @@ const FORMATS: readonly (readonly [RegExp, Read])[] = [
   ],
   // PostgreSQL, MongoDB, InnoDB and Redis have assertions of their own, and print much more before they exit.
   [/\[\d+\] (?:\S+ )?(PANIC: {2}.+)$|^(TRAP: (?:failed Assert|FailedAssertion)\(".*?")/, ownAssertion],
-  [
-    /"s":"F", .*"msg":"((?:Fatal assertion|Invariant failure)".*)/,
-    ([text = '']) => ownAssertion([text.replace(/"(?:.*?"expr":"(.*?)")?.*/, ' $1').trim()]),
-  ],
+  [/"s":"F", .*"msg":"(Fatal assertion|Invariant failure)"(.*)/, mongoAssertion],
   [
     /"c":"WT", .*"msg":"(\w+):\d+:(WiredTiger assertion failed: '.*?')/,
     ([name = '', message = '']) => ownAssertion([`${name}: ${message}`]),

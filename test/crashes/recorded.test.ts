@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { OF_MONGODB } from '../../docker/shared/fail-stops.ts';
 import { rulingOn } from '../../harness/drive/watch/excuses.ts';
 import { causeOf, constantPartOf } from '../../harness/support/crash-cause.ts';
 import { framesOfDebugger, ownFrame, reportsIn } from '../../harness/support/crash-report.ts';
@@ -132,6 +133,33 @@ test('an assertion of WiredTiger is recognized inside a line of MongoDB’s log'
     { kind: 'assertion', message: "__wt_x: WiredTiger assertion failed: 'a != 0'" },
   ]);
 });
+
+test.each([
+  [
+    'Invariant failure',
+    '"expr":"wtRet","error":"28: No space left on device"',
+    'Invariant failure wtRet',
+    'stop',
+  ],
+  ['Invariant failure', '"expr":"wtRet","error":"22: Invalid argument"', 'Invariant failure wtRet', 'crash'],
+  ['Invariant failure', String.raw`"expr":"a != \"b\""`, String.raw`Invariant failure a != \"b\"`, 'crash'],
+  ['Fatal assertion', '"msgid":50853', 'Fatal assertion', 'stop'],
+])(
+  'a full disk excuses an assertion of MongoDB only if it is deliberate: %s %s',
+  (heading, fields, title, is) => {
+    const [report] = reportsIn([`{"s":"F",  "c":"ASSERT", "msg":"${heading}","attr":{${fields}}}`]);
+    const failure = {
+      ...causeOf({ report }),
+      exitStatus: undefined,
+      release: undefined,
+      wasHindered: false,
+      wasChangingMembership: false,
+    };
+    expect(failure.title).toBe(title);
+    expect(rulingOn(failure, [{ fault: 'disk-full', deniesResource: true }], OF_MONGODB).is).toBe(is);
+    expect(rulingOn(failure, [], OF_MONGODB).is).toBe('crash');
+  },
+);
 
 test('a stop is attributed to the latest of the faults that excuse it', () => {
   const excuses = ['out-of-files', 'disk-full'].map((fault) => ({ fault, deniesResource: true }));
