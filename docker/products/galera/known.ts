@@ -1,5 +1,5 @@
 import type { KnownProblem } from 'labrys';
-import { NO_RECOVERY, POWER_FAILURES } from '../../shared/signatures.ts';
+import { EXITS, NO_RECOVERY, POWER_FAILURES } from '../../shared/signatures.ts';
 
 export const known: readonly KnownProblem[] = [
   {
@@ -34,6 +34,13 @@ export const known: readonly KnownProblem[] = [
       'The memory of a server sometimes grows by 60 to 100 MB a second until it is restarted. The cause is unknown.',
     issue: 'docker/products/galera/README.md',
     when: { message: ['the memory of'] },
+  },
+  {
+    signature: EXITS,
+    reason:
+      '`ALTER TABLE` does not sync the name of its copy of a table, so a power failure can keep a server from starting again.',
+    issue: 'docker/products/galera/README.md',
+    when: { after: ['lost-names'], message: ['was not found at ./test/#sql-'] },
   },
   {
     signature: NO_RECOVERY,

@@ -149,7 +149,7 @@ elif grep -q 'seqno: *-1' database/grastate.dat; then
     if grep -q 'Recovered position' recover.log && ((++waits > 30)); then kill -KILL $! || true; fi
     sleep 0.1
   done
-  wait $! || ((waits > 30))
+  wait $! || ((waits > 30)) || { grep -F '[ERROR]' recover.log >&2 || tail recover.log >&2; exit 1; }
   start=--wsrep-start-position=$(sed -n 's/.*Recovered position: *//p' recover.log | tail -1)
 fi
 server=(mariadbd --defaults-file=my.cnf $start)${SUPERVISE}`;
