@@ -45,6 +45,13 @@ export const known: readonly KnownProblem[] = [
   {
     signature: NO_RECOVERY,
     reason:
+      '`ALTER TABLE` does not sync the renaming of its files, so a power failure can corrupt the table, and the server then leaves the cluster.',
+    issue: 'findings/mariadb-alter-unsynced-rename.sh',
+    when: { after: ['lost-names'], printed: ['is corrupted. Please drop the table and recreate'] },
+  },
+  {
+    signature: NO_RECOVERY,
+    reason:
       'A server does not sync the definition of a table’s partitions, so it may never rejoin after a power failure.',
     issue: 'docker/products/galera/README.md',
     when: {
