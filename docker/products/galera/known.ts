@@ -47,7 +47,7 @@ export const known: readonly KnownProblem[] = [
     reason:
       '`ALTER TABLE` does not sync the renaming of its files, so a power failure can corrupt the table, and the server then leaves the cluster.',
     issue: 'findings/mariadb-alter-unsynced-rename.sh',
-    when: { after: ['lost-names'], printed: ['is corrupted. Please drop the table and recreate'] },
+    when: { after: ['lost-names'], printed: ['user defined columns in InnoDB'] },
   },
   {
     signature: NO_RECOVERY,
