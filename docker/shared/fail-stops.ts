@@ -19,5 +19,8 @@ export const OF_MYSQL: readonly RegExp[] = [
   /fsync|fdatasync|binlog_error_action|operating system error|os[_0]file|log file/i,
 ];
 
-/** MongoDB ends with a fatal assertion if its storage engine fails. A failed invariant is a bug, unless a resource has caused it. */
+/**
+ * MongoDB ends with a fatal assertion if its storage engine fails. A failed invariant is a bug, unless its message says that
+ * the disk has failed or a resource has run out.
+ */
 export const OF_MONGODB: readonly RegExp[] = [...RESOURCE_FAILURES, /^Fatal assertion/];

@@ -261,7 +261,7 @@ const ownAssertion = (groups: readonly string[]): Found => ({
   frames: [],
 });
 
-/** MongoDB also asserts that calls succeed. The message then includes their error, which may be that the disk is full. */
+/** Reads an assertion of MongoDB. If it failed because a call returned an error, such as a full disk, the message includes that error. */
 function mongoAssertion([heading = '', attributes = '']: readonly string[]): Found {
   const [expression, error] = ['expr', 'error'].map(
     (name) => new RegExp(String.raw`"${name}":"((?:[^"\\]|\\.)*)`).exec(attributes)?.[1],
