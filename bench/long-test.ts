@@ -4,11 +4,12 @@
  *
  * - `memory` runs one test of that many million operations, with a stale read near its end. It prints the peak memory
  *   and the processor time of the load, the check and the report, and requires that the stale read is the violation.
+ * - `errors` does the same, but each compare-and-set whose condition is false fails with a message of its own.
  * - `watching` runs a test with the checks during the run, and one without them. It compares the operations per second
  *   of processor time, the peak memory, and the longest latency. The two tests run at the same time in separate processes,
  *   because the speed of a shared machine varies by more than the checks cost.
  *
- *     node bench/long-test.ts [memory|watching] [millions] [results directory]
+ *     node bench/long-test.ts [memory|errors|watching] [millions] [results directory]
  */
 import { strict as assert } from 'node:assert';
 import { mkdtempDisposableSync, statSync } from 'node:fs';
@@ -19,7 +20,7 @@ import { prepare } from '../harness/plan/prepare.ts';
 import { enterNamespace } from '../harness/provision/local/enter-namespace.ts';
 import { runTest } from '../harness/run/run-test.ts';
 import type { AnyWorkload } from '../harness/workload.ts';
-import { stale } from './in-process/system.ts';
+import { errors, stale } from './in-process/system.ts';
 
 const [measured, millions = '10', kept = '', kind] = process.argv.slice(2);
 const operations = Number(millions) * 1e6;
@@ -53,6 +54,8 @@ async function oneTest(): Promise<Measured> {
     nodes: 1,
     seed: 1,
   });
+  errors.areThrown = kind === 'errors';
+  const hasStaleRead = kind === 'stale' || kind === 'errors';
   const began = usage().seconds;
   const since = (): Usage => ({ ...usage(), seconds: usage().seconds - began });
   let [load, verdict] = [since(), since()];
@@ -64,7 +67,7 @@ async function oneTest(): Promise<Measured> {
     // The generator itself is changed, because the final phase asks it for the keys.
     generator.next = (turn) => {
       if (++count === operations) load = since();
-      if (kind === 'stale' && count === operations - 5000) stale.isDue = true;
+      if (hasStaleRead && count === operations - 5000) stale.isDue = true;
       return count > operations ? 'done' : next(turn);
     };
     return generator;
@@ -79,7 +82,7 @@ async function oneTest(): Promise<Measured> {
     },
   );
   assert.ok(result.metrics.operations >= operations);
-  assert.equal(result.verdict, kind === 'stale' ? 'violation' : 'pass', result.sentence);
+  assert.equal(result.verdict, hasStaleRead ? 'violation' : 'pass', result.sentence);
   assert.equal(result.counterexample?.anomaly.key, stale.key);
   const megabytes = (file: string): string => (statSync(join(folder, file)).size / 1e6).toFixed(1);
   const summary = `${result.sentence} The history has ${megabytes('history.jsonl')} MB, and the report ${megabytes('index.html')} MB.`;
@@ -96,12 +99,12 @@ if (kind !== undefined) {
   console.log(JSON.stringify(await oneTest()));
 } else {
   if (measured !== 'watching') {
-    const { summary, latencyMs, ...steps } = await inChild('stale');
+    const { summary, latencyMs, ...steps } = await inChild(measured === 'errors' ? measured : 'stale');
     console.log(`${summary} The longest latency was ${Math.round(latencyMs)} ms.`);
     for (const [step, { seconds, megabytes }] of Object.entries(steps))
       console.log(`until the end of the ${step}: ${Math.round(seconds)} s, at most ${megabytes} MB`);
   }
-  for (let round = 0; measured !== 'memory' && round < ROUNDS; round++) {
+  for (let round = 0; (measured ?? 'watching') === 'watching' && round < ROUNDS; round++) {
     const [watched, without] = await Promise.all([inChild('watched'), inChild('unwatched')]);
     const ratio = (of: (one: Measured) => number, unit: string): string =>
       `${Math.round(of(watched))} and ${Math.round(of(without))} ${unit} (${(of(watched) / of(without)).toFixed(2)} ×)`;

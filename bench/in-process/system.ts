@@ -1,10 +1,13 @@
 /** Registers in the process of the clients, which answer in the next turn of the event loop. See long-test.ts. */
-import { clientFor, defineSystem } from 'labrys';
+import { clientFor, defineSystem, NotApplied } from 'labrys';
 import register from '../../workloads/register.ts';
 import { later } from './later.ts';
 
 /** Setting `isDue` makes one read return a value that was overwritten long before. `key` is then the key of that read. */
 export const stale: { isDue: boolean; key?: unknown } = { isDue: false };
+
+/** If `areThrown` is set, a compare-and-set throws an error instead of returning false. */
+export const errors = { areThrown: false };
 
 const stored = new Map<unknown, number>();
 /** The values that keys had when the stale read became due, and how often they have changed since. */
@@ -28,6 +31,17 @@ function read(key: unknown): number | null {
   return known.value;
 }
 
+let requests = 0;
+
+/** Rejects a compare-and-set whose condition is false with a message that no other request gets. */
+function casOrRefuse(key: unknown, from: unknown, to: number): Promise<boolean> {
+  const refusal = `request ${++requests} expected another value of ${String(key)}`;
+  return cas(key, from, to).then((isApplied) => isApplied || Promise.reject(new NotApplied(refusal)));
+}
+
+const cas = (key: unknown, from: unknown, to: number): Promise<boolean> =>
+  later(() => stored.get(key) === from && write(key, to));
+
 export default defineSystem({
   name: 'in-process',
   ports: {},
@@ -37,7 +51,7 @@ export default defineSystem({
     clientFor(register, () => ({
       read: ({ key }) => later(() => read(key)),
       write: ({ key, value }) => later(() => void write(key, value)),
-      cas: ({ key, value: [from, to] }) => later(() => stored.get(key) === from && write(key, to)),
+      cas: ({ key, value: [from, to] }) => (errors.areThrown ? casOrRefuse : cas)(key, from, to),
       delete: ({ key }) => later(() => void stored.delete(key)),
     })),
   ],

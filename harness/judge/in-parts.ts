@@ -3,8 +3,11 @@ import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Anomaly, History, MapLine, ModelName, Verdict } from 'knossos-js';
 import { select } from 'knossos-js/authoring';
+import { knownAnnotation } from '../record/annotations.ts';
+import { lastPhaseIn } from '../record/long/lines.ts';
 import { rowIn, scanHistory, type LongHistory, type RunHistory } from '../record/long/long-history.ts';
 import type { Division, Part } from '../record/long/parts.ts';
+import type { SampleOptions } from '../record/long/sample.ts';
 import { modelsOf } from '../record/plan-models.ts';
 import type { Plan } from '../record/plan.ts';
 import { keepHeapSmall } from '../support/small-heap.ts';
@@ -12,6 +15,7 @@ import type { AnyWorkload } from '../workload.ts';
 import type { CheckedPart } from './check-part.ts';
 import { withinLimit, withoutResult, type Checked } from './checked.ts';
 import type { EndState } from './end-state.ts';
+import { meaningsIn } from './judge-errors.ts';
 import { readHistory, withUsageErrors, type HistorySource } from './read-history.ts';
 import { hasOwnWorkload } from './result-of.ts';
 import type { ExactStatistics, SeenEvents } from './statistics.ts';
@@ -55,11 +59,21 @@ export async function readForJudge(
   if (size <= LONG_BYTES) return readHistory(source);
   keepHeapSmall();
   print?.(`Dividing ${(size / 1e9).toFixed(1)} GB of history into parts.`);
-  return await scanHistory(path, { division, deadlineMs: plan.deadlineMs, signal }).catch(
-    (error: unknown) => {
-      throw withUsageErrors(error);
-    },
-  );
+  try {
+    return await scanHistory(path, { ...samplingOf(plan, path), division, signal });
+  } catch (error) {
+    throw withUsageErrors(error);
+  }
+}
+
+/** Returns the options for a sample of the history at `path` that keeps apart all errors that are judged differently. */
+export function samplingOf(
+  { deadlineMs, requires }: Pick<Plan, 'deadlineMs'> & { readonly requires: Partial<Plan['requires']> },
+  path: string,
+): SampleOptions {
+  const end = lastPhaseIn(path);
+  const meaningOf = meaningsIn(end ? [knownAnnotation(end)] : [], requires.expectedErrors);
+  return { deadlineMs, classOf: (message) => JSON.stringify(Object.values(meaningOf(message))) };
 }
 
 /** The results for a whole history, which were combined from those for its parts. */

@@ -9,6 +9,7 @@ import {
   isNoAnswer,
   LATE_ANSWER_NS,
   MAX_LATE_ANSWER_NS,
+  MessageMap,
   soundsLikeDamage,
 } from '../support/error-kinds.ts';
 import type { AnyWorkload } from '../workload.ts';
@@ -41,6 +42,34 @@ const LONG_DEADLINE_MS = 10_000;
  */
 const MAX_SLOW = { operations: 10, share: 0.1 };
 
+/**
+ * Returns a function that tells what an error message means in a run. Nothing else about a message decides whether its
+ * error is allowed. Of the annotations, only the one that ends the run is needed.
+ */
+export function meaningsIn(
+  annotations: readonly Annotation[],
+  expectedErrors?: Plan['requires']['expectedErrors'],
+) {
+  const end = annotationsNamed(annotations, 'phase').at(-1)?.details ?? {};
+  const listed = (messages: readonly string[] = []) => new MessageMap(messages.map((one) => [one, true]));
+  const [unexpected, violating] = [listed(end.unexpectedErrors), listed(end.violatingErrors)];
+  const routine = listed(end.routineErrors);
+  const surprises = new MessageMap(end.surpriseErrors?.map(({ message, status }) => [message, { status }]));
+  const isExpected = expectedIn(annotations, expectedErrors);
+  return (message: string) => ({
+    isUnexpected: unexpected.get(message) === true,
+    isViolating: violating.get(message) === true,
+    isRoutine: routine.get(message) === true,
+    surprise: surprises.get(message),
+    isExpected: isExpected(message),
+    isDamage: soundsLikeDamage(message),
+    isTimeout: isNoAnswer(message),
+    isAbandoned: message === ABANDONED,
+  });
+}
+
+type Meaning = ReturnType<ReturnType<typeof meaningsIn>>;
+
 /** Decides which errors of a run are allowed, in time linear in the size of the history. */
 export function judgeErrors(
   history: Sample,
@@ -51,9 +80,7 @@ export function judgeErrors(
   const { length, outcome, callTime, returnTime, names, f, key, nodes, node, errors, error } = history;
   const phases = annotationsNamed(annotations, 'phase');
   const end = phases.at(-1)?.details ?? {};
-  const [unexpected, violating] = [new Set(end.unexpectedErrors), new Set(end.violatingErrors)];
-  const routine = new Set(end.routineErrors);
-  const surprises = new Map(end.surpriseErrors?.map((one) => [one.message, one]));
+  const meaningOf = meaningsIn(annotations, requires.expectedErrors);
   // A worker may abandon a job that a client has tried to cancel.
   const withdrawn = new Set(
     callbacks ? key.filter((_, id) => names[f[id] as number] === callbacks.withdrawnBy) : [],
@@ -62,10 +89,11 @@ export function judgeErrors(
   // In an interrupted run, Labrys has abandoned the operations that ended after the last invocation. If the final phase
   // still ran, as after a full disk, only their message identifies them.
   const stop = annotationsNamed(annotations, 'interrupted')[0] ? (callTime.at(-1) ?? Infinity) : Infinity;
-  const isAbandoned = ({ to, message }: Mishap) => to >= stop || (stop < Infinity && message === ABANDONED);
+  const isAbandoned = ({ to }: Mishap, meaning: Meaning) =>
+    to >= stop || (stop < Infinity && meaning.isAbandoned);
   // Labrys waits for late answers until the final phase begins.
   const waitedUntil = phases.find(({ what }) => what === 'final' || what === 'end')?.time ?? -Infinity;
-  const [isExpected, damage] = [expectedIn(annotations, requires.expectedErrors), damageIn(annotations)];
+  const damage = damageIn(annotations);
   const busy = annotationsNamed(annotations, 'busy').map(({ details }) => details);
   // Outages are allowed from the first disturbance until the system has recovered from the last one.
   const disturbed = { from: Infinity, to: -Infinity, aftermath: 0 };
@@ -76,8 +104,8 @@ export function judgeErrors(
     disturbed.from = Math.min(disturbed.from, from);
     disturbed.to = Math.max(disturbed.to, to + aftermath, end.recoveryCheckedAt ?? 0);
   }
-  const mayBeSlow = (mishap: Mishap): boolean => {
-    const [deadlineNs, isTimeout] = [deadlineMs * 1e6, isNoAnswer(mishap.message)];
+  const mayBeSlow = (mishap: Mishap, { isTimeout }: Meaning): boolean => {
+    const deadlineNs = deadlineMs * 1e6;
     const lateNs = ignoreLateAnswers.includes(mishap.what) ? 0 : MAX_LATE_ANSWER_NS;
     const awaitedNs = Math.min(waitedUntil - mishap.from, deadlineNs + lateNs);
     if (isTimeout && deadlineMs < LONG_DEADLINE_MS && awaitedNs < deadlineNs + LATE_ANSWER_NS) return true;
@@ -91,17 +119,18 @@ export function judgeErrors(
   };
   const found: JudgedErrors = { unexplained: [], violations: [], explained: [] };
   const slow: Mishap[] = [];
-  const add = (mishap: Mishap, isRefusal: boolean, isDamage: boolean): void => {
-    const [{ what, node: at, message, from }, surprise] = [mishap, surprises.get(mishap.message)];
+  const add = (mishap: Mishap, isRefusal: boolean, meaning: Meaning): void => {
+    const [{ what, node: at, from }, { surprise, isDamage }] = [mishap, meaning];
     const hasDamage = (): boolean => damage.some((fault) => isCloseTo(fault, mishap));
-    if (violating.has(message)) return void (hasDamage() || found.violations.push(mishap));
-    if (!isDamage && (isRefusal || isAbandoned(mishap) || (!surprise && from < start(what, at)))) return;
-    if (isExpected(message)) return;
+    if (meaning.isViolating) return void (hasDamage() || found.violations.push(mishap));
+    if (!isDamage && (isRefusal || isAbandoned(mishap, meaning) || (!surprise && from < start(what, at))))
+      return;
+    if (meaning.isExpected) return;
     if (surprise) found.unexplained.push({ ...mishap, surprise });
     else if ((!isDamage && isCloseTo(disturbed, mishap)) || hasDamage()) found.explained.push(mishap);
-    else (!isDamage && mayBeSlow(mishap) ? slow : found.unexplained).push(mishap);
+    else (!isDamage && mayBeSlow(mishap, meaning) ? slow : found.unexplained).push(mishap);
   };
-  const [isDamage, isTimeout] = [errors.map(soundsLikeDamage), errors.map(isNoAnswer)];
+  const meanings = new Map<string, Meaning>();
   for (let id = 0; id < length; id++) {
     if (outcome[id] === OK) continue;
     const [what, index] = [names[f[id] as number] as string, error[id] as number];
@@ -109,8 +138,8 @@ export function judgeErrors(
     const [from, to] = [callTime[id] as number, returnTime[id] as number];
     // An operation that never ended belongs to a run that was cut short.
     if (to === Infinity || (what === callbacks?.f && withdrawn.has(key[id] as number))) continue;
-    const isRefusal =
-      outcome[id] === FAIL ? !isTimeout[index] && !unexpected.has(message) : routine.has(message);
+    const meaning = meanings.getOrInsertComputed(message, meaningOf);
+    const isRefusal = outcome[id] === FAIL ? !meaning.isTimeout && !meaning.isUnexpected : meaning.isRoutine;
     const mishap = {
       what,
       message,
@@ -119,10 +148,10 @@ export function judgeErrors(
       node: nodes[node[id] as number],
       weight: history.weights?.[id],
     };
-    add(mishap, isRefusal, isDamage[index] === true);
+    add(mishap, isRefusal, meaning);
   }
   for (const { time: from, until: to, ...hidden } of end.hiddenErrors ?? [])
-    add({ ...hidden, from, to }, false, soundsLikeDamage(hidden.message));
+    add({ ...hidden, from, to }, false, meaningOf(hidden.message));
   const most = Math.max(MAX_SLOW.operations, MAX_SLOW.share * countWithoutEvaluations(history, annotations));
   return errorsIn(slow) <= most ? found : { ...found, unexplained: [...found.unexplained, ...slow] };
 }

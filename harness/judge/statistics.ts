@@ -360,7 +360,7 @@ function metricsOf(
     const to = returnTime[id] as number;
     if (result === OK) latencies[ok++] = (to - from) / 1e6;
     else if (result === FAIL) failed += weights?.[id] ?? 1;
-    else unknown++;
+    else unknown += weights?.[id] ?? 1;
     if (from > last) last = from;
     if (to > last && to !== Infinity) last = to;
   }

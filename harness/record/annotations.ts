@@ -110,7 +110,8 @@ const anyAnnotation = v.variant('name', [
       usedOthersSince: v.optional(mapOf(number)),
       /**
        * The messages of the errors that are recorded as `fail` although the system did not refuse the operation, such
-       * as the errors of reads and of broken connections. It is set only for the phase `end`.
+       * as the errors of reads and of broken connections. It is set only for the phase `end`. If this or another list of
+       * messages has 5,000 entries or more, each also stands for the messages that differ from it only in numbers and ids.
        */
       unexpectedErrors: v.optional(list(string)),
       /**

@@ -1,6 +1,6 @@
 import type { CallDetails, CallEnding } from '../../client.ts';
 import type { AnnotationNamed } from '../../record/annotations.ts';
-import { kindOfError, soundsLikeDamage } from '../../support/error-kinds.ts';
+import { kindOfError, MessageMap, soundsLikeDamage } from '../../support/error-kinds.ts';
 import { isMistake, isNotApplied, isViolation, withCauses } from '../../support/inspect-error.ts';
 import type { Time } from '../../time.ts';
 import { explain, messageOf } from '../timeout.ts';
@@ -9,7 +9,7 @@ import { CONNECT } from '../ending/steady-state.ts';
 /** A run is aborted if this many calls fail in the same way, and the system has had this long to start. */
 const HOPELESS = { calls: 50, ns: 5e9 };
 /** These limits are needed because messages may contain unique IDs. */
-const MOST = { kinds: 500, lines: 5, messages: 5000 };
+const MOST = { kinds: 500, lines: 5, hidden: 5000 };
 /** Matches the codes with which Node and `fetch` report that a connection could not be opened or was lost. */
 const CONNECTION_FAILURE = /^(ECONN|EPIPE$|ETIMEDOUT$|E(HOST|NET)UNREACH$|ENOTFOUND$|EAI_AGAIN$|UND_ERR_)/;
 
@@ -42,12 +42,12 @@ export class OperationErrors {
   /** The names of the operations that have ever succeeded. */
   readonly #working = new Set<string>();
   readonly #counts = new Map<string, ErrorCount>();
-  readonly #unexpected = new Set<string>();
-  readonly #routine = new Set<string>();
+  readonly #unexpected = new MessageMap<true>();
+  readonly #routine = new MessageMap<true>();
   readonly #hidden: HiddenError[] = [];
-  readonly #violating = new Set<string>();
+  readonly #violating = new MessageMap<true>();
   /** The messages of the surprises, each with the status of its response. */
-  readonly #surprises = new Map<string, number | undefined>();
+  readonly #surprises = new MessageMap<{ status?: number | undefined }>();
 
   constructor(time: Pick<Time, 'now'>) {
     this.#time = time;
@@ -71,7 +71,7 @@ export class OperationErrors {
     const [ending, message] = [endingOfError(error), messageOf(error)];
     const usual = ending === 'refusal' ? !isFail && this.#routine : isFail && this.#unexpected;
     const messages = isViolation(error) ? this.#violating : usual;
-    if (messages && messages.size < MOST.messages) messages.add(message);
+    if (messages) messages.set(message, true);
     if (ending === 'surprise') this.#addSurprise(message);
   }
 
@@ -95,23 +95,27 @@ export class OperationErrors {
   }
 
   #addSurprise(message: string, status?: number): void {
-    if (this.#surprises.size < MOST.messages)
-      this.#surprises.set(message, status ?? this.#surprises.get(message));
+    this.#surprises.set(message, {});
+    const surprise = this.#surprises.get(message);
+    if (surprise) surprise.status ??= status;
   }
 
   /** If there are too many errors, those in the middle of the run are dropped, because faults probably excuse them. */
   #hide(error: HiddenError): void {
-    if (this.#hidden.push(error) > MOST.messages) this.#hidden.splice(MOST.messages / 4, MOST.messages / 2);
+    if (this.#hidden.push(error) > MOST.hidden) this.#hidden.splice(MOST.hidden / 4, MOST.hidden / 2);
   }
 
   /** Everything that has been noted, as details for the annotation that ends the run. */
   get classified() {
-    const surpriseErrors = [...this.#surprises].map(([message, status]) => ({ message, status }));
+    const messagesIn = ({ entries }: MessageMap<true>): string[] => entries.map(([message]) => message);
+    const unexpectedErrors = messagesIn(this.#unexpected);
+    const [routineErrors, violatingErrors] = [messagesIn(this.#routine), messagesIn(this.#violating)];
+    const surpriseErrors = this.#surprises.entries.map(([message, { status }]) => ({ message, status }));
     return {
-      ...(this.#unexpected.size > 0 && { unexpectedErrors: [...this.#unexpected] }),
-      ...(this.#routine.size > 0 && { routineErrors: [...this.#routine] }),
+      ...(unexpectedErrors.length > 0 && { unexpectedErrors }),
+      ...(routineErrors.length > 0 && { routineErrors }),
       ...(this.#hidden.length > 0 && { hiddenErrors: this.#hidden }),
-      ...(this.#violating.size > 0 && { violatingErrors: [...this.#violating] }),
+      ...(violatingErrors.length > 0 && { violatingErrors }),
       ...(surpriseErrors.length > 0 && { surpriseErrors }),
     };
   }

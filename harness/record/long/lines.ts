@@ -1,5 +1,5 @@
 import { isAscii } from 'node:buffer';
-import { closeSync, openSync, readSync } from 'node:fs';
+import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import type { HistoryEvent, Mark } from 'knossos-js';
 import { UsageError } from '../../errors.ts';
 
@@ -42,6 +42,31 @@ export function* visitLines(
     position += length;
     yield;
   }
+}
+
+const PHASE = /\n\{"index":\d+,"time":\d+,"type":"mark","name":"phase"/g;
+/** Blocks overlap by this many bytes, which is more than {@link PHASE} can match. */
+const OVERLAP_BYTES = 128;
+
+/**
+ * Returns the last annotation of a phase in a history that Labrys has recorded, unless it is the first line or is
+ * incomplete. The file is searched from its end, so this is quick if the run has ended.
+ */
+export function lastPhaseIn(path: string, blockBytes = 2 ** 16): Mark | undefined {
+  using opened = new DisposableStack();
+  const fd = opened.adopt(openSync(path, 'r'), closeSync);
+  const buffer = Buffer.allocUnsafe(blockBytes + OVERLAP_BYTES);
+  for (let end = fstatSync(fd).size; end > 0; end -= blockBytes) {
+    const from = Math.max(0, end - blockBytes);
+    const text = buffer.toString('latin1', 0, readSync(fd, buffer, 0, buffer.length, from));
+    const last = [...text.matchAll(PHASE)].at(-1);
+    if (last === undefined) continue;
+    let found: Mark | undefined;
+    for (const _ of visitLines(path, from + last.index + 1, blockBytes, (event) => (found ??= event as Mark)))
+      if (found) break;
+    return found;
+  }
+  return undefined;
 }
 
 /**

@@ -9,7 +9,7 @@ import { lowerBound } from '../../support/lower-bound.ts';
 import { withKnownAnnotations, type ReadHistory } from '../annotations.ts';
 import { malformed, visitLines } from './lines.ts';
 import { Parts, type Division, type Part, type Route } from './parts.ts';
-import { Sampler, type Invoked, type Sample } from './sample.ts';
+import { Sampler, type Invoked, type Sample, type SampleOptions } from './sample.ts';
 import { numbersIn, Spans, textOf } from './spans.ts';
 
 export interface LongHistory {
@@ -31,10 +31,8 @@ export interface LongHistory {
 /** A run's history. If `long` is set, `history` is only a sample of it, but the annotations are complete. */
 export type RunHistory = ReadHistory & { readonly history: Sample; readonly long?: LongHistory };
 
-export interface ScanOptions {
+export interface ScanOptions extends SampleOptions {
   readonly division?: Division;
-  /** The deadline of an operation. The sample has every operation that took longer. */
-  readonly deadlineMs: number;
   /** The sample has about one operation for this many bytes. By default, that makes {@link SAMPLED} operations. */
   readonly bytesPerSample?: number;
   /** If this signal is aborted, only the beginning of the history is returned. */
@@ -57,13 +55,13 @@ interface Open extends Invoked {
 
 /**
  * Reads the history that Labrys has recorded at `path`, in linear time. The memory that it needs grows with the number
- * of keys, of different errors and of operations that timed out. Rejects with a `UsageError` or a `MalformedHistory` if
+ * of keys and with the duration of the test. Rejects with a `UsageError` or a `MalformedHistory` if
  * the file is not a history in order.
  */
 export async function scanHistory(path: string, options: ScanOptions): Promise<RunHistory> {
-  const { division, deadlineMs, signal, bytesPerSample = statSync(path).size / SAMPLED } = options;
+  const { division, signal, bytesPerSample = statSync(path).size / SAMPLED } = options;
   const parts = division && new Parts(division);
-  const sampler = new Sampler(bytesPerSample / BYTES_PER_OPERATION, deadlineMs);
+  const sampler = new Sampler(bytesPerSample / BYTES_PER_OPERATION, options);
   const open = new Map<number, Open>();
   const index: number[] = [];
   const late: [number, number, number][] = [];

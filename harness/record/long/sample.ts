@@ -1,4 +1,5 @@
 import type { History, HistoryEvent } from 'knossos-js';
+import { isNoAnswer, kindOfError } from '../../support/error-kinds.ts';
 import { Spans } from './spans.ts';
 
 /**
@@ -29,8 +30,17 @@ const SLOW_NS = 5e8;
 const PERIOD_NS = 5e8;
 /** This many operations at the start are all kept, because they show when each node began to serve. */
 const FIRST = 1000;
-/** The number of kinds that are remembered. An error that names its key is of a new kind for every key. */
-const MAX_KINDS = 1000;
+/** The number of wordings that are told apart in each class of errors. A message may quote a value that is not a number. */
+const MAX_WORDINGS = 50;
+/** The number of recent messages whose kinds are remembered, so that a common error is classified only once. */
+const REMEMBERED = 1000;
+
+export interface SampleOptions {
+  /** The deadline of an operation. The sample has every operation that took longer. */
+  readonly deadlineMs: number;
+  /** Returns the class of an error message. A sampled error stands only for errors of its own class. */
+  readonly classOf?: (message: string) => string;
+}
 
 /** An operation that has not been kept yet, with the position, the length and the time of its completion. */
 interface Waiting {
@@ -47,25 +57,31 @@ interface Waiting {
 /**
  * Chooses the operations from which the statistics of a long history are computed. These are kept with a weight of 1:
  *
- * - Every operation whose outcome is unknown, or that was slow, or that succeeded more slowly than all before it.
- * - The first operation of each kind at each node. The successes of an operation are one kind, and so are its failures
- *   with the same error at the same node.
+ * - Every operation that was slow or had no response, or that succeeded more slowly than all before it.
+ * - The first operation of each kind at each node. The successes of an operation are one kind. So are its errors at one
+ *   node if they have the same outcome and class, and their messages differ only in numbers and ids.
  *
  * Of the others, one in `every` is kept, and stands for the operations of its kind that ended since the last one. So
- * are the last one before each annotation, and those on both sides of each pause. The numbers of successes and of each
- * error between two annotations, and the length of each outage, are therefore exact.
+ * are the last one before each annotation, and those on both sides of each pause. The number of operations of each kind
+ * between two annotations, and the length of each outage, are therefore exact. The size of the sample depends on the
+ * duration of the test, but not on its rate or on the number of different messages.
  */
 export class Sampler {
   readonly #every: number;
   readonly #slowNs: number;
+  readonly #classOf: (message: string) => string;
   readonly #lines = new Spans();
   readonly #ids: number[] = [];
   readonly #weights: number[] = [];
   readonly #waiting = new Map<string, Waiting>();
+  /** For each class of errors, the wordings that have kinds of their own. */
+  readonly #wordings = new Map<string, Set<string>>();
+  readonly #recent = new Map<string, string | undefined>();
   #slowest = 0;
 
-  constructor(every: number, deadlineMs: number) {
+  constructor(every: number, { deadlineMs, classOf = () => '' }: SampleOptions) {
     this.#every = every;
+    this.#classOf = classOf;
     this.#slowNs = Math.min(SLOW_NS, deadlineMs * 1e6);
   }
 
@@ -76,17 +92,18 @@ export class Sampler {
 
   completion(
     operation: Invoked,
-    { type, time, node, error }: HistoryEvent,
+    { type, time, node, error = '' }: HistoryEvent,
     at: number,
     length: number,
   ): void {
     const isOk = type === 'ok';
+    const kind = isOk ? '' : this.#kindOf(error);
     const waiting = this.#waitingFor(
-      isOk ? operation.f : `${operation.f} ${node ?? operation.node} ${error}`,
+      isOk ? operation.f : `${operation.f} ${type} ${node ?? operation.node} ${kind}`,
     );
     const took = time - operation.time;
     const isSpecial =
-      type === 'info' ||
+      kind === undefined ||
       operation.isKept ||
       operation.id < FIRST ||
       took >= this.#slowNs ||
@@ -128,13 +145,21 @@ export class Sampler {
     };
   }
 
+  /** Returns the kind of an error, or undefined for a timeout, which a late response may still replace. */
+  #kindOf(message: string): string | undefined {
+    if (this.#recent.size === REMEMBERED) this.#recent.clear();
+    return this.#recent.getOrInsertComputed(message, () => {
+      if (isNoAnswer(message)) return undefined;
+      const [ofClass, wording] = [this.#classOf(message), kindOfError(message)];
+      const wordings = this.#wordings.getOrInsertComputed(ofClass, () => new Set());
+      if (wordings.size < MAX_WORDINGS) wordings.add(wording);
+      return wordings.has(wording) ? `${ofClass} ${wording}` : ofClass;
+    });
+  }
+
   #waitingFor(kind: string): Waiting {
     const known = this.#waiting.get(kind);
     if (known) return known;
-    if (this.#waiting.size === MAX_KINDS) {
-      this.#flushAll();
-      this.#waiting.clear();
-    }
     const [time, nodes] = [-Infinity, new Set<string | undefined>()];
     const waiting = { operation: undefined, at: 0, length: 0, time, weight: 0, keptAt: time, nodes };
     this.#waiting.set(kind, waiting);
