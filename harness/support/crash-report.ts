@@ -37,6 +37,8 @@ export interface CrashReport {
   readonly isCertain: boolean;
   /** True if the process goes on after such a report, as it does after a data race. */
   readonly goesOn?: true;
+  /** True if the process aborts after such a report, which can take long if it prints its stack or dumps core. */
+  readonly aborts?: true;
   /** True if the program has caught `SIGBUS`. */
   readonly isBusError?: true;
   /** The index of the report's first line in the searched output. */
@@ -132,6 +134,9 @@ function exception(message: string, frames: readonly StackFrame[], isUncaught: b
   const isBug = isMistake || /^(RuntimeError|java\.lang\.RuntimeException)\b/.test(message);
   return { kind: isMistake ? 'assertion' : 'stop', message, frames, isCertain: isUncaught && isBug };
 }
+
+/** Describes an uncaught exception of C++. */
+const termination = (message: string): Found => ({ ...exception(message, [], true), aborts: true });
 
 /** Returns the frames of a goroutine, without the deferred functions that ran during its panic. */
 function panickingFrames(lines: readonly string[]): StackFrame[] {
@@ -306,7 +311,7 @@ const FORMATS: readonly (readonly [RegExp, Read])[] = [
   [
     /^terminate called after throwing an instance of '(.+)'$/,
     ([type = ''], [what = '']) =>
-      exception([type, ...(/^ +what\(\): +(.+)/.exec(what)?.slice(1) ?? [])].join(': '), [], true),
+      termination([type, ...(/^ +what\(\): +(.+)/.exec(what)?.slice(1) ?? [])].join(': ')),
   ],
   [
     /^((?:free|malloc|realloc|munmap_chunk|malloc_consolidate)\(\): [a-z].+|double free or corruption \(\S+\)|corrupted (?:size vs\. prev_size|double-linked list).*|\*\*\* (?:stack smashing|buffer overflow) detected \*\*\*.*)$/,
@@ -344,7 +349,7 @@ const FORMATS: readonly (readonly [RegExp, Read])[] = [
   [/^thread '.*' (?:\(\d+\) )?panicked at (?:'(.*)', )?(\S+?:\d+):\d+:?$/, rustPanic],
   [
     /^(memory allocation of \d+ bytes failed|FATAL ERROR: .* out of memory)$|^# (Fatal (?:process|JavaScript) (?:out of memory|OOM in).*)|\] (RAW: mmap error: 12)$/,
-    (groups) => ({ kind: 'stop', message: groups.join(''), frames: [], isCertain: false }),
+    (groups) => ({ kind: 'stop', message: groups.join(''), frames: [], isCertain: false, aborts: true }),
   ],
   [/^Exception in thread ".*?" (\S+(?:: .*)?)$/, jvmException],
   [/^((?:[a-z]\w*\.)+[A-Z][\w$]*(?:Exception|Error)(?:: .*)?)$/, loggedJvmException],
@@ -380,7 +385,7 @@ const FORMATS: readonly (readonly [RegExp, Read])[] = [
   // MongoDB replaces the message that C++ prints for an uncaught exception.
   [
     /"s":"F", .*"message":"(?:DBException::toString|std::exception::what)\(\): (.+?)(?:\\n|"\})/,
-    ([message = '']) => exception(message, [], true),
+    ([message = '']) => termination(message),
   ],
   [/\bInnoDB\]?:? (Assertion failure(?::| in file) .+|\[FATAL\] .+)$|\[FATAL\] InnoDB: (.+)$/, ownAssertion],
   [

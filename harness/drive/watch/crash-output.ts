@@ -3,6 +3,8 @@ import { reportsIn, type CrashReport } from '../../support/crash-report.ts';
 
 /** A report that is not certain explains an exit only if it was read at most this long before, in nanoseconds. */
 const RECENT_NS = 5e9;
+/** If the report announces an abort, it may have been read this long before. */
+const ABORTING_NS = 120e9;
 /** A report is taken to be complete once this much time has passed, in nanoseconds. */
 const COMPLETE_NS = 0.5e9;
 const QUOTED = { before: 3, lines: 28 };
@@ -54,6 +56,8 @@ class Stream {
 export class CrashOutput {
   readonly #node: Node;
   #streams = [new Stream(), new Stream()] as const;
+  /** The latest report that is not certain but announces an abort, and the time at which it was found. */
+  #aborting: { readonly report: QuotedReport; readonly at: number } | undefined;
 
   constructor(node: Node) {
     this.#node = node;
@@ -68,23 +72,36 @@ export class CrashOutput {
     this.#read(now);
     return this.#streams.flatMap((stream) => {
       const end = isComplete ? stream.lines.length : stream.before(now - COMPLETE_NS);
-      const found = stream.reports(stream.searched, end).filter(({ isCertain }) => isCertain);
+      const found = stream.reports(stream.searched, end);
+      const report = found.findLast(({ isCertain, aborts }) => aborts && !isCertain);
+      if (report) this.#aborting = { report, at: now };
       stream.searched = Math.max(stream.searched, end);
       stream.drop(stream.before(now - RECENT_NS));
-      return found;
+      return found.filter(({ isCertain }) => isCertain);
     });
   }
 
-  /** Returns the remaining reports and the latest lines of a process that has exited, and forgets its output. */
-  afterExit(now: number): { readonly reports: readonly QuotedReport[]; readonly lines: readonly string[] } {
+  /**
+   * Returns the remaining reports and the latest lines of a process that has exited, and forgets its output.
+   *
+   * @param hasAborted whether a fatal signal has ended the process
+   */
+  afterExit(
+    now: number,
+    hasAborted = false,
+  ): { readonly reports: readonly QuotedReport[]; readonly lines: readonly string[] } {
     this.#read(now);
     const streams = this.#streams;
     this.#streams = [new Stream(), new Stream()];
     for (const stream of streams) if (stream.unfinished !== '') stream.add('\n', now);
+    const recent = streams.flatMap((stream) =>
+      stream.reports(0).filter(({ at, isCertain }) => !isCertain || at >= stream.searched),
+    );
+    const aborting = hasAborted ? this.#aborting : undefined;
+    const earlier = aborting && now - aborting.at <= ABORTING_NS ? [aborting.report] : [];
+    this.#aborting = undefined;
     return {
-      reports: streams.flatMap((stream) =>
-        stream.reports(0).filter(({ at, isCertain }) => !isCertain || at >= stream.searched),
-      ),
+      reports: [...earlier, ...recent],
       lines: streams.flatMap(({ lines }) => lines.slice(-QUOTED.lines)),
     };
   }

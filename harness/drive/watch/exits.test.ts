@@ -110,6 +110,26 @@ test.each([
 );
 
 test.each([
+  ["terminate called after throwing an instance of 'std::system_error'\n", 'SIGABRT', 20, 'stop'],
+  ['memory allocation of 8 bytes failed\n', 'SIGABRT', 20, 'stop'],
+  ['memory allocation of 8 bytes failed\n', 'SIGABRT', 200, 'SIGABRT'],
+  ['memory allocation of 8 bytes failed\n', 'SIGSEGV', 1, 'memory allocation of … bytes failed'],
+  ['java.io.IOException: a handled error\n', 'SIGABRT', 20, 'SIGABRT'],
+])(
+  'a process that prints %j, and ends with %s after %i s, is recorded as “%s”',
+  async (text, how, seconds, expected) => {
+    const { exits, process, end, faults, time, outcome } = watched();
+    faults.excuses = [DISK];
+    const found = await outcome(async () => {
+      process.stderr = text;
+      for (let i = 0; i < seconds; i++) await exits.detect().then(() => time.sleep(1000));
+      end(how);
+    });
+    expect(found).toEqual([expected]);
+  },
+);
+
+test.each([
   [8000, 'stop'],
   [2000, 'SIGBUS'],
 ])(

@@ -345,7 +345,7 @@ export class NodeExits implements Disposable {
     const status = known ?? (await this.#ask(STATUS_TIMEOUT_MS, async () => node.exitStatus?.()));
     // Waiting for the last output takes time, so it is done only if the exit may be a crash.
     const ending = isAsTold(life, status) ? undefined : await endingOf(node, this.#request);
-    const { reports, lines } = watch.output.afterExit(this.#request.time.now());
+    const { reports, lines } = watch.output.afterExit(this.#request.time.now(), !!fatalSignalOf(status));
     const report = ending && decisiveOf(reports);
     const [signaled] = node.signaled && ending ? await signaledIn(node, true, true) : [];
     life.isOver = true;
