@@ -9,9 +9,9 @@ import {
   isNoAnswer,
   LATE_ANSWER_NS,
   MAX_LATE_ANSWER_NS,
-  MessageMap,
   soundsLikeDamage,
 } from '../support/error-kinds.ts';
+import { MessageMap } from '../support/message-map.ts';
 import type { AnyWorkload } from '../workload.ts';
 import { countWithoutEvaluations } from './evaluations.ts';
 import {

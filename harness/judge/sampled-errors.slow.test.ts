@@ -106,7 +106,14 @@ test.each(['refusal', 'token', 'expected', 'routine'] as const)(
   },
 );
 
-test('a single unexplained error is found among expected ones that differ from it only in numbers', async () => {
-  const { sampled } = await bothWays([...many(333, 'expected'), 'outage', ...many(333, 'expected')]);
-  expect(sampled.unexplained).toBe(1);
-});
+test.each([
+  ['expected', 333, 'outage', 1],
+  ['routine', 5500, 'outage', 1],
+  ['failedRead', 5500, 'refusal', 5500 + 333],
+] as const)(
+  'an error is judged by its own status among others that differ only in numbers: %s × %i, and %s',
+  async (usual, length, rare, unexplained) => {
+    const { sampled } = await bothWays([...many(length, usual), rare, ...many(333, usual)]);
+    expect(sampled.unexplained).toBe(unexplained);
+  },
+);

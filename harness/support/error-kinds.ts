@@ -19,45 +19,10 @@ export const isNoAnswer = (message: string): boolean => kindOfError(message) ===
 /** The error message for an operation that Labrys has abandoned, because the load had to end at once. */
 export const ABANDONED = 'the run was interrupted';
 
-const NUMBER_OR_ID = /\b(?=[a-f]*\d)(?:0x)?[\da-f]{8,}(?:-[\da-f]{4,})*\b|\d+/gi;
+export const NUMBER_OR_ID = /\b(?=[a-f]*\d)(?:0x)?[\da-f]{8,}(?:-[\da-f]{4,})*\b|\d+/gi;
 
 /** Replaces the numbers and ids in an error message with `#`, so that errors of one kind can be counted together. */
 export const kindOfError = (message: string): string => message.replaceAll(NUMBER_OR_ID, '#');
-
-/** A list of messages is complete up to this length. It can then take as many messages of new kinds again. */
-const MAX_LISTED = 5000;
-
-/**
- * A map from error messages whose size is limited, because messages may contain unique IDs. Once it is full, each
- * message also stands for those that differ from it only in numbers and ids. A copy that is created from its entries
- * gives the same answers.
- */
-export class MessageMap<Value> {
-  readonly #byMessage = new Map<string, Value>();
-  readonly #byKind = new Map<string, Value>();
-
-  constructor(entries: Iterable<readonly [message: string, value: Value]> = []) {
-    for (const [message, value] of entries) this.set(message, value);
-  }
-
-  set(message: string, value: Value): void {
-    const { size } = this.#byMessage;
-    if (this.#byMessage.has(message)) return;
-    const kind = kindOfError(message);
-    if (size >= 2 * MAX_LISTED || (size >= MAX_LISTED && this.#byKind.has(kind))) return;
-    this.#byMessage.set(message, value);
-    this.#byKind.set(kind, value);
-  }
-
-  get(message: string): Value | undefined {
-    const exact = this.#byMessage.get(message);
-    return exact ?? (this.#byMessage.size >= MAX_LISTED ? this.#byKind.get(kindOfError(message)) : undefined);
-  }
-
-  get entries(): (readonly [message: string, value: Value])[] {
-    return [...this.#byMessage];
-  }
-}
 
 /**
  * Matches the words with which programs report damaged data. A restart explains a refused connection, but it does not

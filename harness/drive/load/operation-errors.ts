@@ -1,7 +1,8 @@
 import type { CallDetails, CallEnding } from '../../client.ts';
 import type { AnnotationNamed } from '../../record/annotations.ts';
-import { kindOfError, MessageMap, soundsLikeDamage } from '../../support/error-kinds.ts';
+import { kindOfError, soundsLikeDamage } from '../../support/error-kinds.ts';
 import { isMistake, isNotApplied, isViolation, withCauses } from '../../support/inspect-error.ts';
+import { MessageMap } from '../../support/message-map.ts';
 import type { Time } from '../../time.ts';
 import { explain, messageOf } from '../timeout.ts';
 import { CONNECT } from '../ending/steady-state.ts';
