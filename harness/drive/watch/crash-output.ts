@@ -84,7 +84,7 @@ export class CrashOutput {
   /**
    * Returns the remaining reports and the latest lines of a process that has exited, and forgets its output.
    *
-   * @param hasAborted whether a fatal signal has ended the process
+   * @param hasAborted whether the signal of an abort has ended the process
    */
   afterExit(
     now: number,

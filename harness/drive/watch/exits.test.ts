@@ -113,7 +113,7 @@ test.each([
   ["terminate called after throwing an instance of 'std::system_error'\n", 'SIGABRT', 20, 'stop'],
   ['memory allocation of 8 bytes failed\n', 'SIGABRT', 20, 'stop'],
   ['memory allocation of 8 bytes failed\n', 'SIGABRT', 200, 'SIGABRT'],
-  ['memory allocation of 8 bytes failed\n', 'SIGSEGV', 1, 'memory allocation of … bytes failed'],
+  ['memory allocation of 8 bytes failed\n', 'SIGFPE', 20, 'SIGFPE'],
   ['java.io.IOException: a handled error\n', 'SIGABRT', 20, 'SIGABRT'],
 ])(
   'a process that prints %j, and ends with %s after %i s, is recorded as “%s”',

@@ -29,6 +29,9 @@ const FAILED_STARTS = 3;
 /** A report that does not end the node may be repeated for every request, so it is recorded only this many times. */
 const REPEATED_REPORTS = 3;
 
+/** The signals with which a program aborts. V8 uses `SIGTRAP`. */
+const ABORTS: readonly unknown[] = ['SIGABRT', 'SIGTRAP'];
+
 /** A failure that Labrys has seen. It is a crash unless a fault excuses it. */
 export interface Crash extends ProcessFailure {
   readonly node: string;
@@ -345,7 +348,10 @@ export class NodeExits implements Disposable {
     const status = known ?? (await this.#ask(STATUS_TIMEOUT_MS, async () => node.exitStatus?.()));
     // Waiting for the last output takes time, so it is done only if the exit may be a crash.
     const ending = isAsTold(life, status) ? undefined : await endingOf(node, this.#request);
-    const { reports, lines } = watch.output.afterExit(this.#request.time.now(), !!fatalSignalOf(status));
+    const { reports, lines } = watch.output.afterExit(
+      this.#request.time.now(),
+      ABORTS.includes(fatalSignalOf(status)),
+    );
     const report = ending && decisiveOf(reports);
     const [signaled] = node.signaled && ending ? await signaledIn(node, true, true) : [];
     life.isOver = true;
