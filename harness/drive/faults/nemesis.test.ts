@@ -251,3 +251,14 @@ test.each([
     expect([summary.failure?.name, violationsIn(annotations).length]).toEqual(['NodeError', violations]);
   },
 );
+
+test('each of more than a thousand faults begins at its planned time', async () => {
+  const planned = Array.from({ length: 1100 }, (_, i) => scheduled(i, 'own', 100 + 2 * i, 1));
+  const { recorded, began } = await runWith(
+    own(async () => {}),
+    { faults: planned },
+  );
+  expect(recorded.map(({ from }) => Math.round(1000 * (from - began)))).toEqual(
+    planned.map(({ atMs }) => atMs),
+  );
+});

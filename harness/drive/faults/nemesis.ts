@@ -39,6 +39,8 @@ import { ignoringFullDisk } from '../../record/full-disk.ts';
 
 /** The time limit for injecting a fault, not counting the time that it may wait for an election or a restart. */
 const injectTimeoutMs = 25_000;
+/** This many faults wait for their time at once, because a signal needs quadratic time to take its listeners. */
+const faultsPerBatch = 500;
 /** The time limit for healing a fault, not counting the time that a restart may take. */
 const healTimeoutMs = 30_000;
 /**
@@ -390,8 +392,20 @@ export class Nemesis implements FaultKnowledge {
   /** Starts the fault schedule, which runs until the signal is aborted. */
   begin(signal: AbortSignal): void {
     this.#signal = signal;
-    for (const scheduled of this.#request.plan.faults)
-      this.#executions = Promise.all([this.#executions, this.#execute(scheduled, signal, this.#executions)]);
+    const { time, plan } = this.#request;
+    const began = time.now();
+    const until = (ms: number) => time.sleep(Math.max(0, ms - (time.now() - began) / 1e6), signal);
+    for (let first = 0; first < plan.faults.length; first += faultsPerBatch) {
+      const batch = plan.faults.slice(first, first + faultsPerBatch);
+      const opened = first > 0 ? until(Math.min(...batch.map(({ atMs }) => atMs))) : undefined;
+      for (const scheduled of batch) {
+        const due = opened?.then(() => until(scheduled.atMs)) ?? time.sleep(scheduled.atMs, signal);
+        this.#executions = Promise.all([
+          this.#executions,
+          this.#execute(scheduled, due, signal, this.#executions),
+        ]);
+      }
+    }
   }
 
   /**
@@ -483,11 +497,16 @@ export class Nemesis implements FaultKnowledge {
     return restartedNode;
   }
 
-  async #execute(scheduled: ScheduledFault, signal: AbortSignal, earlier: Promise<unknown>): Promise<void> {
+  async #execute(
+    scheduled: ScheduledFault,
+    isDue: Promise<void>,
+    signal: AbortSignal,
+    earlier: Promise<unknown>,
+  ): Promise<void> {
     const { time, plan } = this.#request;
-    const { atMs, exclusive } = scheduled;
+    const { exclusive } = scheduled;
     try {
-      await time.sleep(atMs, signal);
+      await isDue;
       if (exclusive && APPLICATION_VARIANTS.includes(scheduled.variant)) {
         // Wait for all earlier faults, however far behind schedule they are.
         await earlier;
