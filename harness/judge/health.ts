@@ -232,13 +232,15 @@ function silenceOf(
       first = Math.min(first, called);
       last = Math.max(last, Math.min(to, returnTime[id] as number));
     }
+    // The elections can only shorten the outage, and it takes long to find them.
+    if (first >= last || healthyBetween(first, last) <= longest.healthy) continue;
     const hits = depositions(
       roles,
       current.filter((loss) => from <= loss.from),
       to,
     );
     current = [...current, ...interruptedElections(hits, nodes, electionSeconds)];
-    const healthy = first < last ? healthyBetween(first, last) : 0;
+    const healthy = healthyBetween(first, last);
     if (healthy > longest.healthy) longest = { from: first, to: last, healthy };
   }
   if (longest.to === 0) return undefined;

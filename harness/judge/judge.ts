@@ -175,7 +175,15 @@ async function judgeInParts(
     long.parts.length === 0 ? [] : workload.checkers(subject.options, subject.models).map(({ name }) => name);
   // The checkers of the included workloads keep to their deadlines, so the thread needs none.
   const limits = { until: Infinity, memoryBytes: memoryBytes + loadingBytes(0), signal };
-  const task = { ...subject, path: long.path, annotations, plan: { nodes, clients, requires }, memoryBytes };
+  // Each part gets a copy of the annotations, so the two most frequent kinds, which no checker needs, are left out.
+  const needed = annotations.filter(({ name }) => name !== 'role' && name !== 'size');
+  const task = {
+    ...subject,
+    path: long.path,
+    annotations: needed,
+    plan: { nodes, clients, requires },
+    memoryBytes,
+  };
   const { checks, exact, violated } = await checkInParts(long, names, (part, seen) => {
     const ms = 1000 * plan.check.seconds * Math.max(1, part.length / OPERATIONS_PER_LIMIT);
     return inThread({ kind: 'part', ...task, part, seen, ms }, limits);

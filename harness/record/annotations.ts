@@ -12,6 +12,7 @@ import * as v from 'valibot';
 import type { Evidence } from '../fault.ts';
 import { figure, flag, list, mapOf, number, oneOf, record, string, type Schema } from '../support/schema.ts';
 import { Part } from './verdict.ts';
+import { lowerBound } from '../support/lower-bound.ts';
 
 const evidence: Schema<Evidence> = v.union([
   record({ outcome: oneOf('confirmed'), how: string }),
@@ -111,7 +112,7 @@ const anyAnnotation = v.variant('name', [
       /**
        * The messages of the errors that are recorded as `fail` although the system did not refuse the operation, such
        * as the errors of reads and of broken connections. It is set only for the phase `end`. If this or another list of
-       * messages has 5,000 entries or more, each also stands for the messages that differ from it only in numbers and ids.
+       * messages has 5,000 entries or more, each also stands for the messages that differ from it only in ids.
        */
       unexpectedErrors: v.optional(list(string)),
       /**
@@ -449,11 +450,14 @@ export const ANNOTATION_NAMES: ReadonlySet<string> = new Set(
 );
 
 /** Returns when these nodes were ready again after a crash that was recorded at `time`. Times are in nanoseconds. */
-export const restartAfter = (
+export function restartAfter(
   annotations: readonly Annotation[],
   crashed: readonly string[] = [],
   time: number,
-): number | undefined =>
-  annotationsNamed(annotations, 'restarted').find(
-    (one) => one.time >= time && crashed.every((node) => one.nodes?.includes(node) ?? true),
-  )?.time;
+): number | undefined {
+  const at = (i: number): Annotation => annotations[i] as Annotation;
+  for (let i = lowerBound(0, annotations.length, (one) => at(one).time < time); i < annotations.length; i++)
+    if (at(i).name === 'restarted' && crashed.every((node) => at(i).nodes?.includes(node) ?? true))
+      return at(i).time;
+  return undefined;
+}

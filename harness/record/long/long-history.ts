@@ -5,6 +5,7 @@
 import { statSync } from 'node:fs';
 import { setImmediate } from 'node:timers/promises';
 import { readJsonl, type History, type Key } from 'knossos-js';
+import { MAX_LATE_ANSWER_NS } from '../../support/error-kinds.ts';
 import { lowerBound } from '../../support/lower-bound.ts';
 import { withKnownAnnotations, type ReadHistory } from '../annotations.ts';
 import { malformed, visitLines } from './lines.ts';
@@ -53,13 +54,24 @@ interface Open extends Invoked {
   state: 'pending' | 'unknown' | 'ended';
 }
 
+/** No late response comes once both this many operations have begun, and this long has passed since the deadline. */
+const FORGOTTEN_AFTER = { operations: 2 ** 16, ns: 20 * MAX_LATE_ANSWER_NS };
+
+/** Forgets the processes that have retired, of which there is one for each unknown outcome. */
+function forget(open: Map<number, Open>, operations: number, now: number): void {
+  for (const [process, { state, id, time }] of open) {
+    const isOld = id + FORGOTTEN_AFTER.operations < operations && time + FORGOTTEN_AFTER.ns < now;
+    if (state === 'ended' || (state === 'unknown' && isOld)) open.delete(process);
+  }
+}
+
 /**
  * Reads the history that Labrys has recorded at `path`, in linear time. The memory that it needs grows with the number
  * of keys and with the duration of the test. Rejects with a `UsageError` or a `MalformedHistory` if
  * the file is not a history in order.
  */
 export async function scanHistory(path: string, options: ScanOptions): Promise<RunHistory> {
-  const { division, signal, bytesPerSample = statSync(path).size / SAMPLED } = options;
+  const { division, deadlineMs, signal, bytesPerSample = statSync(path).size / SAMPLED } = options;
   const parts = division && new Parts(division);
   const sampler = new Sampler(bytesPerSample / BYTES_PER_OPERATION, options);
   const open = new Map<number, Open>();
@@ -70,7 +82,7 @@ export async function scanHistory(path: string, options: ScanOptions): Promise<R
     lineCount++;
     if (event.type === 'mark') {
       if (event.name === 'phase' && event.what === 'final') parts?.close();
-      return sampler.annotation(at, length);
+      return sampler.annotation(event, at, length);
     }
     if (!(event.index > last)) throw malformed(path, at, `does not have an index above ${last}`);
     last = event.index;
@@ -80,6 +92,7 @@ export async function scanHistory(path: string, options: ScanOptions): Promise<R
       if (operation?.state === 'pending')
         throw malformed(path, at, 'begins a second operation of its process');
       if (count % INDEXED === 0) index.push(at);
+      if (count % FORGOTTEN_AFTER.operations === 0) forget(open, count, time - deadlineMs * 1e6);
       const route = parts?.invoke(event, count, at, length, line);
       open.set(process, {
         id: count++,

@@ -1,4 +1,4 @@
-import type { History, HistoryEvent } from 'knossos-js';
+import type { History, HistoryEvent, Mark } from 'knossos-js';
 import { isNoAnswer, kindOfError } from '../../support/error-kinds.ts';
 import { Spans } from './spans.ts';
 
@@ -62,9 +62,9 @@ interface Waiting {
  *   node if they have the same outcome and class, and their messages differ only in numbers and ids.
  *
  * Of the others, one in `every` is kept, and stands for the operations of its kind that ended since the last one. So
- * are the last one before each annotation, and those on both sides of each pause. The number of operations of each kind
- * between two annotations, and the length of each outage, are therefore exact. The size of the sample depends on the
- * duration of the test, but not on its rate or on the number of different messages.
+ * are the last one before most annotations, and those on both sides of each pause. The number of operations of each kind
+ * between two faults, and the length of each outage, are therefore exact. The size of the sample depends on the duration
+ * of the test and on the number of slow operations, but not on the number of errors.
  */
 export class Sampler {
   readonly #every: number;
@@ -85,8 +85,9 @@ export class Sampler {
     this.#slowNs = Math.min(SLOW_NS, deadlineMs * 1e6);
   }
 
-  annotation(at: number, length: number): void {
-    this.#flushAll();
+  annotation({ name }: Mark, at: number, length: number): void {
+    // These are frequent, and no count begins or ends at them.
+    if (name !== 'role' && name !== 'size') this.#flushAll();
     this.#lines.add(at, length);
   }
 
