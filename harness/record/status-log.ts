@@ -7,8 +7,10 @@ import { maskedJson } from '../support/secrets.ts';
 import type { NodeReport, NodeStatus } from '../system.ts';
 
 const FILE = 'status.jsonl';
-/** The maximum number of records that one writer appends. */
-const MOST_RECORDS = 200_000;
+/** A writer appends this many records as they come. It then thins them out, so that a long test has some until its end. */
+const ALL_RECORDS = 200_000;
+/** After that, a node's log positions are recorded once in this many nanoseconds. Changes of its role or term always are. */
+const THINNED_NS = 1e9;
 
 /** What a node has said about itself. A field that is absent keeps its previous value. */
 export interface StatusRecord extends NodeStatus {
@@ -32,11 +34,21 @@ export type StatusLog = (records: readonly StatusRecord[]) => void;
 
 /** Returns a function that appends records to a run's `status.jsonl`. It never throws, because only the report needs them. */
 export function statusLogIn(folder: string): StatusLog {
-  let remaining = MOST_RECORDS;
+  let remaining = ALL_RECORDS;
+  /** For each node and each set of log positions that it reports together, the latest record that was written. */
+  const latest = new Map<string, StatusRecord>();
+  const isNews = (record: StatusRecord): boolean => {
+    const { node, time, role, term, log = {} } = record;
+    const id = `${node} ${Object.keys(log).join()}`;
+    const before = latest.get(id);
+    if (before && before.role === role && before.term === term && time < before.time + THINNED_NS)
+      return false;
+    latest.set(id, record);
+    return true;
+  };
   return (records) => {
-    const kept = records.slice(0, remaining);
+    const kept = records.filter((record) => remaining-- > 0 || isNews(record));
     if (kept.length === 0) return;
-    remaining -= kept.length;
     try {
       appendFileSync(join(folder, FILE), kept.map((one) => `${maskedJson(JSON.stringify(one))}\n`).join(''));
     } catch {

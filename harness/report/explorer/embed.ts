@@ -10,7 +10,7 @@ import { mainPhase } from '../../record/main-phase.ts';
 import { accusedKeys } from '../counterexample/accused-keys.ts';
 import { blamedIn } from '../counterexample/proof.ts';
 import { html, render, trusted, type Html } from '../markup/html.ts';
-import { nodeIntervals } from '../nodes/intervals.ts';
+import { nodeIntervals, type NodeInterval } from '../nodes/intervals.ts';
 import { formatReport, reportsOf } from '../nodes/reports.ts';
 import { faultToken, operationToken } from '../markup/palette.ts';
 import type { RunFiles } from '../run-files.ts';
@@ -28,7 +28,7 @@ import {
 import { encodeColumn } from './codec.ts';
 import { NOTHING, WORD, type Numbers, type OperationColumns } from './columns.ts';
 import type { Gap, Manifest } from './manifest.ts';
-import { packContext } from './pack-context.ts';
+import { nearest, packContext, type Focus } from './pack-context.ts';
 import { columnsOfTotals, totalsOf } from './totals.ts';
 import { rowsOf, windowsOf } from './windows.ts';
 import { lowerBound } from '../../support/lower-bound.ts';
@@ -43,6 +43,10 @@ const SAMPLE_OPERATIONS = 20_000;
 const MARGIN = 0.9;
 const LEAST_SHARE = 0.001;
 const MOST_ANOMALIES = 50;
+/** If not all operations fit, those around this many faults are kept. With more, each window would be too narrow to read. */
+const MOST_FAULTS = 200;
+/** The maximum number of intervals in which a node has a role other than the leader's. */
+const MOST_ROLES = 10_000;
 /** The maximum number of an anomaly's operations that are examined to determine which keys are involved. */
 const MOST_ACCUSED = 200;
 /** The maximum length of a displayed value, in characters. */
@@ -68,7 +72,9 @@ export function embed(
   const { long } = run;
   const { length } = long ?? run.history;
   const accused = anomaliesOf(run).flatMap(({ operations }) => operations);
-  const faultTimes = faults.flatMap(({ from, to = from }) => [from, to]);
+  const faultTimes = faults
+    .filter((_, i) => (i * MOST_FAULTS) % faults.length < MOST_FAULTS)
+    .flatMap(({ from, to = from }) => [from, to]);
   const reportTimes = reportsOf(run.annotations).map(({ at }) => at);
   const idAt = (time: number): number => {
     const first = lowerBound(0, callTime.length - 1, (row) => (callTime[row] as number) < time * 1e9);
@@ -79,11 +85,9 @@ export function embed(
   const limit = Math.min(length, long ? MOST_OF_LONG : MOST_OPERATIONS);
   const history = long ? readOperations(long, windowsOf(length, violations, others, limit)) : run.history;
   const timeOf = (id: number): number => (history.callTime[rowIn(history, id)] as number) / 1e9;
-  const { context, ofNodes } = contextWithin(
-    run,
-    [...faultTimes, ...reportTimes, ...accused.map(timeOf)],
-    mostBytes / 2,
-  );
+  const focus = { violations: [...reportTimes, ...accused.map(timeOf)], faults: faultTimes };
+  const { context, ofNodes } = contextWithin(run, focus, mostBytes / 2);
+  const intervals = intervalsNear(focus, nodeIntervals(run.annotations, faults, seconds));
   const room = mostBytes - bytesOf(ofNodes);
   let totals: Html | undefined;
   for (let most = Math.min(limit, likelyToFit(history, seconds, room)); ;) {
@@ -96,6 +100,7 @@ export function embed(
     const manifest: Manifest = {
       ...manifestOf({ ...run, history }, rows, faults, seconds),
       ...lists,
+      nodeIntervals: intervals,
       context,
     };
     if (rows.length < length)
@@ -131,19 +136,33 @@ function likelyToFit(history: History, seconds: number, mostBytes: number): numb
 }
 
 /**
- * Packs the nodes' logs, messages and states. If they do not all fit in `mostBytes`, the ones closest to `times` are
+ * Packs the nodes' logs, messages and states. If they do not all fit in `mostBytes`, the ones closest to `focus` are
  * kept.
  */
 function contextWithin(
   { plan, logs = [], messages = [], states = [] }: EmbeddableRun,
-  times: readonly number[],
+  focus: Focus,
   mostBytes: number,
 ): { readonly context: Manifest['context']; readonly ofNodes: Html } {
   for (let share = 1; ; share /= 2) {
-    const packed = packContext(plan.nodes, logs, messages, times, states, share);
+    const packed = packContext(plan.nodes, logs, messages, focus, states, share);
     const ofNodes = html`${templatesOf(packed.messages)}${template('logs', JSON.stringify(packed.logLines))}${template('states', JSON.stringify(packed.states))}`;
     if (bytesOf(ofNodes) <= mostBytes || share < LEAST_SHARE) return { context: packed.context, ofNodes };
   }
+}
+
+/** Formats the intervals for the page. The leaders and the outages are shown throughout, however many there are. */
+function intervalsNear(focus: Focus, all: readonly NodeInterval[]): NodeInterval[] {
+  const others = all.filter(({ kind }) => kind === 'role');
+  const shown = new Set(nearest(others, ({ from, to }) => [from, to], focus, MOST_ROLES));
+  return all
+    .filter((interval) => interval.kind !== 'role' || shown.has(interval))
+    .map((interval) => ({
+      ...interval,
+      node: formatName(interval.node),
+      label: formatName(interval.label),
+      role: interval.role && formatName(interval.role),
+    }));
 }
 
 const bytesOf = (content: Html): number => Buffer.byteLength(render(content));
@@ -186,7 +205,7 @@ function manifestOf(
   rows: Int32Array,
   faults: readonly RecordedFault[],
   seconds: number,
-): Omit<Manifest, 'context' | 'keys' | 'errors' | 'words' | 'keysOfWords' | 'nullCode'> {
+): Omit<Manifest, 'context' | 'nodeIntervals' | 'keys' | 'errors' | 'words' | 'keysOfWords' | 'nullCode'> {
   const { plan, history, annotations } = run;
   const rowOf = (id: number): number => rowIn({ origin: rows }, rowIn(history, id));
   const operationOf = (id: number): Operation => ({ ...history.operation(rowIn(history, id)), id });
@@ -213,12 +232,6 @@ function manifestOf(
         from: fault.from,
         to: fault.to ?? seconds,
       })),
-    nodeIntervals: nodeIntervals(annotations, faults, seconds).map((interval) => ({
-      ...interval,
-      node: formatName(interval.node),
-      label: formatName(interval.label),
-      role: interval.role && formatName(interval.role),
-    })),
     anomalies: anomaliesOf(run).map((anomaly) => ({
       kind: formatName(anomaly.kind, 80),
       explanation: escapeControls(summaryOf(anomaly)),

@@ -14,6 +14,13 @@ const MOST_STATES = 100_000;
 /** The maximum number of distinct names, which is limited because each name is stored as a one-byte index. */
 const MOST_NAMES = 255;
 
+/** The times around which details are kept if there are too many, in seconds. */
+export interface Focus {
+  /** These get half of the room for themselves. */
+  readonly violations: readonly number[];
+  readonly faults: readonly number[];
+}
+
 export interface PackedContext {
   readonly context: ExplorerContext;
   readonly messages: Numbers<MessageColumns>;
@@ -22,24 +29,23 @@ export interface PackedContext {
 }
 
 /**
- * Packs the nodes' logs, messages and states for the page. If there are too many, the ones closest to `times` are kept.
+ * Packs the nodes' logs, messages and states for the page. If there are too many, the ones closest to `focus` are kept.
  *
- * @param times the times of anomalies and faults, in seconds.
  * @param share a factor that scales down the limits on the numbers of log lines, messages and states.
  */
 export function packContext(
   allNodes: readonly string[],
   logs: readonly LogEntry[],
   allMessages: readonly TracedMessage[],
-  times: readonly number[],
+  focus: Focus,
   allStates: readonly StateInterval[] = [],
   share = 1,
 ): PackedContext {
-  const lines = nearest(logs, ({ at }) => [at, at], times, Math.ceil(share * MOST_LINES));
+  const lines = nearest(logs, ({ at }) => [at, at], focus, Math.ceil(share * MOST_LINES));
   const near = nearest(
     allMessages,
     ({ sent }) => [sent / 1e9, sent / 1e9],
-    times,
+    focus,
     Math.ceil(share * MOST_MESSAGES),
   );
   // Drop states with a duration of zero. If a node had several states in one instant, the explorer shows only the last.
@@ -47,7 +53,7 @@ export function packContext(
   const states = nearest(
     lasting,
     ({ from, to }) => [from / 1e9, to / 1e9],
-    times,
+    focus,
     Math.ceil(share * MOST_STATES),
   );
   const nodes = [
@@ -127,21 +133,30 @@ function seriesOf(states: readonly StateInterval[], nodeIndex: ReadonlyMap<strin
   });
 }
 
-/**
- * Selects the items that are closest in time to any of `times`, and returns them in their original order. `most` limits
- * the number of items.
- */
-function nearest<T>(
+/** Selects the `most` items that are closest in time to the focus, and returns them in their original order. */
+export function nearest<T>(
   items: readonly T[],
   intervalOf: (item: T) => readonly [from: number, to: number],
-  times: readonly number[],
+  { violations, faults }: Focus,
   most: number,
 ): readonly T[] {
   if (items.length <= most) return items;
-  const sorted = times.toSorted((a, b) => a - b);
-  const distances = items.map((item) => distance(...intervalOf(item), sorted));
-  const limit = distances.toSorted((a, b) => a - b)[most - 1] as number;
-  return items.filter((_, i) => (distances[i] as number) <= limit).slice(0, most);
+  const isKept = new Uint8Array(items.length);
+  let kept = 0;
+  const keep = (times: readonly number[], total: number): void => {
+    const sorted = times.toSorted((a, b) => a - b);
+    const distances = Float64Array.from(items, (item, i) =>
+      isKept[i] ? -1 : distance(...intervalOf(item), sorted),
+    );
+    const limit = distances.toSorted()[total - 1] as number;
+    // Of the items that are exactly as far away as the limit, only some may fit.
+    for (const isNear of [(one: number) => one < limit, (one: number) => one === limit])
+      for (let i = 0; i < items.length && kept < total; i++)
+        if (!isKept[i] && isNear(distances[i] as number)) [isKept[i], kept] = [1, kept + 1];
+  };
+  if (violations.length > 0) keep(violations, Math.ceil(most / 2));
+  keep([...violations, ...faults], most);
+  return items.filter((_, i) => isKept[i]);
 }
 
 function distance(from: number, to: number, sorted: readonly number[]): number {

@@ -1,3 +1,4 @@
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { RecordedFault } from '../../record/recorded-faults.ts';
 import { nodeIntervals } from './intervals.ts';
@@ -62,5 +63,23 @@ test('leaders of consecutive terms, of the same term, or without terms are not s
   expect(kinds([role(1, 'n1', 'leader'), role(2, 'n2', 'leader', 3)])).toEqual(['leader', 'leader']);
   expect(kinds([role(1, 'n1', 'backup', 1), role(2, 'n2', 'leader', 3)])).toEqual(
     ['leader', 'role'].toReversed(),
+  );
+});
+
+test('a leader is deposed from the first moment at which another node has led in a later term', async () => {
+  const claims = fc.array(fc.tuple(fc.constantFrom('n1', 'n2', 'n3'), fc.nat(5)), { maxLength: 9 });
+  await fc.assert(
+    fc.property(claims, (all) => {
+      const intervals = nodeIntervals(
+        all.map(([node, term], at) => role(at, node, 'leader', term)),
+        [],
+        10,
+      );
+      for (const { node, kind, term = 0, from, to } of intervals)
+        for (let now = from; now < to; now++) {
+          const isDeposed = all.some(([other, later], at) => at <= now && other !== node && later > term);
+          expect(kind).toBe(isDeposed ? 'deposed' : 'leader');
+        }
+    }),
   );
 });

@@ -1,6 +1,7 @@
 import type { RecordedFault } from '../../record/recorded-faults.ts';
 import { recordedVersions } from '../../record/recorded-versions.ts';
 import { annotationsNamed, restartAfter, type Annotation } from '../../record/annotations.ts';
+import { lowerBound } from '../../support/lower-bound.ts';
 
 /** An interval during which a node had a particular role or state. Times are in seconds since the start of the run. */
 export interface NodeInterval {
@@ -40,8 +41,9 @@ export function nodeIntervals(
     });
   // A node that crashes during an upgrade is restarted with its previous version, so it stays down only until its next
   // version change.
+  const versions = recordedVersions(annotations);
   const replacedAt = (node: string, time: number): number =>
-    recordedVersions(annotations)?.find((one) => one.node === node && one.from >= time / 1e9)?.from ?? until;
+    versions?.find((one) => one.node === node && one.from >= time / 1e9)?.from ?? until;
   const died = annotationsNamed(annotations, 'crash').flatMap(({ nodes = [], time, details }) =>
     (details?.isRunning ? [] : nodes).map((node): NodeInterval => ({
       node,
@@ -52,17 +54,36 @@ export function nodeIntervals(
     })),
   );
   const roles = rolesOf(annotations, until);
-  const leaders = roles.filter(({ kind }) => kind === 'leader');
-  return [...roles.flatMap((role) => splitAtDeposition(role, leaders)), ...impaired, ...died];
+  const depositionOf = depositionsBy(roles.filter(({ kind }) => kind === 'leader'));
+  return [...roles.flatMap((role) => splitAtDeposition(role, depositionOf)), ...impaired, ...died];
+}
+
+/** Returns the first time at which a node other than `node` became the leader in a term after `term`, or infinity. */
+type DepositionOf = (node: string, term: number) => number;
+
+function depositionsBy(intervals: readonly NodeInterval[]): DepositionOf {
+  const leaders = intervals.toSorted((a, b) => a.from - b.from);
+  let latest = 0;
+  /** For each leader, the latest term of it and its predecessors. */
+  const reached = leaders.map(({ term = 0 }) => (latest = Math.max(latest, term)));
+  return (node, term) => {
+    for (
+      let i = lowerBound(0, leaders.length, (at) => (reached[at] as number) <= term);
+      i < leaders.length;
+      i++
+    ) {
+      const other = leaders[i] as NodeInterval;
+      if ((other.term ?? 0) > term && other.node !== node) return other.from;
+    }
+    return Infinity;
+  };
 }
 
 /** Splits a leader's interval at the point where another node becomes the leader in a later term. */
-function splitAtDeposition(interval: NodeInterval, leaders: readonly NodeInterval[]): NodeInterval[] {
+function splitAtDeposition(interval: NodeInterval, depositionOf: DepositionOf): NodeInterval[] {
   const { term } = interval;
   if (interval.kind !== 'leader' || term === undefined) return [interval];
-  let since = Infinity;
-  for (const other of leaders)
-    if (other.from < since && (other.term ?? 0) > term && other.node !== interval.node) since = other.from;
+  const since = depositionOf(interval.node, term);
   if (since >= interval.to) return [interval];
   const label = `still acts as leader of term ${term}`;
   const deposed: NodeInterval = { ...interval, kind: 'deposed', label, from: Math.max(since, interval.from) };

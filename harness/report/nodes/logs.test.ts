@@ -40,9 +40,17 @@ test('JSON log lines of kit nodes are formatted, and control characters are esca
 
 test('if there are too many log lines for a page, it gets those nearest to the given times', () => {
   const logs = Array.from({ length: 50_000 }, (_, i) => ({ node: 'n1', at: i / 100, text: String(i) }));
-  const { logLines, context } = packContext(['n1'], logs, [], [250]);
+  const { logLines, context } = packContext(['n1'], logs, [], { violations: [], faults: [250] });
   expect(context.logsTruncated).toBe(true);
   expect(logLines).toHaveLength(20_000);
   expect(logLines[0]?.[2]).toBe('15000');
   expect(logLines.at(-1)?.[2]).toBe('34999');
+});
+
+test('half of those lines surround a violation, however many faults there are', () => {
+  const logs = Array.from({ length: 100_000 }, (_, i) => ({ node: 'n1', at: i, text: String(i) }));
+  const focus = { violations: [99_999], faults: logs.slice(0, 50_000).map(({ at }) => at) };
+  const { logLines } = packContext(['n1'], logs, [], focus);
+  expect(logLines).toHaveLength(20_000);
+  expect(logLines.filter(([, , text]) => Number(text) >= 90_000)).toHaveLength(10_000);
 });

@@ -21,17 +21,17 @@ function isMessage(line: object): line is TracedMessage {
 }
 
 function lines(content: Buffer): readonly object[] {
-  // Read at most 256 MiB. No run writes more than that, and a JavaScript string cannot be much longer.
-  return content
-    .toString('utf8', 0, 2 ** 28)
-    .split('\n')
-    .flatMap((line): object[] => {
-      try {
-        const found: unknown = JSON.parse(line);
-        return typeof found === 'object' && found !== null ? [found] : [];
-      } catch {
-        // Skip an incomplete line, so that the other messages can still be shown.
-        return [];
-      }
-    });
+  const all: object[] = [];
+  // Read at most 256 MiB, because no run writes more than that.
+  const length = Math.min(content.length, 2 ** 28);
+  for (let start = 0, end = 0; start < length; start = end) {
+    end = Math.min(content.indexOf(0x0a, start) + 1 || length, length);
+    try {
+      const found: unknown = JSON.parse(content.toString('utf8', start, end));
+      if (typeof found === 'object' && found !== null) all.push(found);
+    } catch {
+      // Skip an incomplete line, so that the other messages can still be shown.
+    }
+  }
+  return all;
 }

@@ -53,7 +53,10 @@ test('of too many states, a page has those that held near an anomaly, and gaps f
     to: to * 1e6,
   });
   const many = Array.from({ length: 150_000 }, (_, ms) => state('often', ms, ms + 1));
-  const [once, often] = packContext(['n1'], [], [], [149], [state('once', 0, 150_000), ...many]).states;
+  const [once, often] = packContext(['n1'], [], [], { violations: [], faults: [149] }, [
+    state('once', 0, 150_000),
+    ...many,
+  ]).states;
   expect(once?.[3]).toEqual([[0, 150e6, '0']]);
   expect(often?.[3][0]).toEqual([50_001_000, 1000, '50001']);
 });
