@@ -1,26 +1,33 @@
 import { kindOfError, NUMBER_OR_ID } from './error-kinds.ts';
 
-/** A map is exact up to this many messages. It can then take as many again that it does not cover yet. */
+/** A map stores this many messages exactly. It then accepts as many again, but only those that no entry matches. */
 const MAX_EXACT = 5000;
-/** A number in a message is an id, rather than a status or an error code, if it has had this many different values. */
-const MIN_IDS = 100;
+/**
+ * A number in a message is an id, rather than a status or an error code, if it has had this many different values.
+ * The minutes and the seconds of a timestamp must reach this limit.
+ */
+const MIN_IDS = 20;
 
 /** The messages that differ only in numbers and ids. */
 class Kind<Value> {
   readonly #entries: (readonly [numbers: readonly string[], value: Value])[] = [];
   /** For each number in the messages, some of the values that it has had. */
   readonly #seen: Set<string>[] = [];
-  #withoutIds: Map<string, Value> | undefined;
+  #withoutIds = new Map<string, Value>();
 
   add(numbers: readonly string[], value: Value): void {
     this.#entries.push([numbers, value]);
-    for (const [i, number] of numbers.entries())
-      if (!this.#isId(i)) (this.#seen[i] ??= new Set()).add(number);
-    this.#withoutIds = undefined;
+    let hasNewId = false;
+    for (const [i, number] of numbers.entries()) {
+      if (this.#isId(i)) continue;
+      (this.#seen[i] ??= new Set()).add(number);
+      hasNewId ||= this.#isId(i);
+    }
+    if (hasNewId) this.#withoutIds = new Map(this.#entries.map(([own, one]) => [this.#keyOf(own), one]));
+    else this.#withoutIds.set(this.#keyOf(numbers), value);
   }
 
   get(numbers: readonly string[]): Value | undefined {
-    this.#withoutIds ??= new Map(this.#entries.map(([own, value]) => [this.#keyOf(own), value]));
     return this.#withoutIds.get(this.#keyOf(numbers));
   }
 
