@@ -24,15 +24,15 @@ async function killed(failedStarts: number) {
   return { attempt: () => restartAll(context, nodes), waitedFor };
 }
 
-test('while a node keeps exiting, the nodes that need it are waited for only once', async () => {
+test('while a node keeps exiting, the nodes that need it are waited for only in every other attempt', async () => {
   const { attempt, waitedFor } = await killed(Infinity);
   for (let i = 0; i < 3; i++) await expect(attempt()).rejects.toThrow('could not restart: n1: it exited');
-  expect(waitedFor).toEqual(['n1', 'n2', 'n1', 'n1']);
+  expect(waitedFor).toEqual(['n1', 'n2', 'n1', 'n1', 'n2']);
 });
 
-test('once that node stays up, they are waited for again', async () => {
-  const { attempt, waitedFor } = await killed(2);
-  for (let i = 0; i < 2; i++) await expect(attempt()).rejects.toThrow('could not restart');
+test('if that node stays up, they are waited for in the same attempt', async () => {
+  const { attempt, waitedFor } = await killed(1);
+  await expect(attempt()).rejects.toThrow('could not restart');
   expect(await attempt()).toMatchObject({ outcome: 'confirmed' });
-  expect(waitedFor).toEqual(['n1', 'n2', 'n1', 'n1', 'n2']);
+  expect(waitedFor).toEqual(['n1', 'n2', 'n1', 'n2']);
 });

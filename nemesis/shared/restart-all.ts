@@ -10,8 +10,8 @@ const EXITS_WITHIN_MS = 10_000;
 
 /**
  * Restarts nodes in parallel. This is necessary because, if a majority is down, a node may be unable to become ready
- * until the others are up. If an earlier attempt has waited in vain for some of them, and another one exits again at
- * once, this attempt fails without waiting for them a second time.
+ * until the others are up. If the previous attempt has waited in vain for some of them, and another one exits again
+ * at once, this attempt fails without waiting for them. The next one does wait, because they may merely be slow.
  */
 export async function restartAll(context: FaultContext, nodes: readonly Node[]): Promise<Evidence> {
   const restart = (node: Node): Promise<void> =>
@@ -45,9 +45,6 @@ async function again(
   const soon = Promise.withResolvers<undefined>();
   const timer = time.after(EXITS_WITHIN_MS, () => soon.resolve(undefined));
   const failures = await Promise.race([started, soon.promise]).finally(() => timer.cancel());
-  if (failures && (await namesIn(first, 'dead')).size > 0) {
-    for (const node of later) overdue.add(node);
-    return failures;
-  }
+  if (failures && (await namesIn(first, 'dead')).size > 0) return failures;
   return (await Promise.all([started, forEachNode(later, restart)])).flat();
 }
