@@ -4,7 +4,7 @@ import { reportsIn, type CrashReport } from '../../support/crash-report.ts';
 /** A report that is not certain explains an exit only if it was read at most this long before, in nanoseconds. */
 const RECENT_NS = 5e9;
 /** If the report announces an abort, it may have been read this long before. */
-const ABORTING_NS = 120e9;
+const ABORTING_NS = 60e9;
 /** A report is taken to be complete once this much time has passed, in nanoseconds. */
 const COMPLETE_NS = 0.5e9;
 const QUOTED = { before: 3, lines: 28 };
@@ -97,13 +97,18 @@ export class CrashOutput {
     const recent = streams.flatMap((stream) =>
       stream.reports(0).filter(({ at, isCertain }) => !isCertain || at >= stream.searched),
     );
-    const aborting = hasAborted ? this.#aborting : undefined;
-    const earlier = aborting && now - aborting.at <= ABORTING_NS ? [aborting.report] : [];
-    this.#aborting = undefined;
+    const earlier = this.takeAnnouncement(now);
     return {
-      reports: [...earlier, ...recent],
+      reports: earlier && hasAborted ? [earlier, ...recent] : recent,
       lines: streams.flatMap(({ lines }) => lines.slice(-QUOTED.lines)),
     };
+  }
+
+  /** Returns the report that explains an abort, if {@link whileRunning} has recently passed over one, and forgets it. */
+  takeAnnouncement(now: number): QuotedReport | undefined {
+    const { report, at = -Infinity } = this.#aborting ?? {};
+    this.#aborting = undefined;
+    return now - at <= ABORTING_NS ? report : undefined;
   }
 
   #read(now: number): void {

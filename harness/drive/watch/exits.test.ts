@@ -112,7 +112,7 @@ test.each([
 test.each([
   ["terminate called after throwing an instance of 'std::system_error'\n", 'SIGABRT', 20, 'stop'],
   ['memory allocation of 8 bytes failed\n', 'SIGABRT', 20, 'stop'],
-  ['memory allocation of 8 bytes failed\n', 'SIGABRT', 200, 'SIGABRT'],
+  ['memory allocation of 8 bytes failed\n', 'SIGABRT', 70, 'SIGABRT'],
   ['memory allocation of 8 bytes failed\n', 'SIGFPE', 20, 'SIGFPE'],
   ['java.io.IOException: a handled error\n', 'SIGABRT', 20, 'SIGABRT'],
 ])(
@@ -128,6 +128,20 @@ test.each([
     expect(found).toEqual([expected]);
   },
 );
+
+test('a report that has explained the abort of a child does not explain a later abort of the node', async () => {
+  const dumps: SignaledProcess[] = [];
+  const signaled = { whyNoDump: '', take: async () => dumps.splice(0) };
+  const { exits, process, end, faults, time, outcome } = watched({}, { signaled });
+  faults.excuses = [DISK];
+  const found = await outcome(async () => {
+    process.stderr = 'memory allocation of 8 bytes failed\n';
+    dumps.push({ signal: 'SIGABRT', stack: undefined, dumpedAt: performance.now() });
+    for (let i = 0; i < 40; i++) await exits.detect().then(() => time.sleep(1000));
+    end('SIGABRT');
+  });
+  expect(found).toEqual(['stop', 'SIGABRT']);
+});
 
 test.each([
   [8000, 'stop'],

@@ -329,7 +329,10 @@ export class NodeExits implements Disposable {
     const ended = watch.node.signaled ? await signaledIn(watch.node, isLast || reports.length > 0) : [];
     if (ended.length > 0) reports.push(...watch.output.whileRunning(time.now(), true));
     for (const report of reports) this.#addReport(watch, report, ended.shift());
-    for (const signaled of ended) this.#addReport(watch, undefined, signaled);
+    for (const signaled of ended) {
+      const report = ABORTS.includes(signaled.signal) ? watch.output.takeAnnouncement(time.now()) : undefined;
+      this.#addReport(watch, report, signaled);
+    }
   }
 
   #addReport(watch: Watch, report: QuotedReport | undefined, signaled?: SignaledProcess): void {
