@@ -9,7 +9,7 @@ import type { NodeReport, NodeStatus } from '../system.ts';
 const FILE = 'status.jsonl';
 /** A writer appends this many records as they come. It then thins them out, so that a long test has some until its end. */
 const ALL_RECORDS = 200_000;
-/** After that, a node's log positions are recorded once in this many nanoseconds. Changes of its role or term always are. */
+/** After that, only a node's last record for each role and term within this many nanoseconds is written. */
 const THINNED_NS = 1e9;
 
 /** What a node has said about itself. A field that is absent keeps its previous value. */
@@ -35,19 +35,23 @@ export type StatusLog = (records: readonly StatusRecord[]) => void;
 /** Returns a function that appends records to a run's `status.jsonl`. It never throws, because only the report needs them. */
 export function statusLogIn(folder: string): StatusLog {
   let remaining = ALL_RECORDS;
-  /** For each node and each set of log positions that it reports together, the latest record that was written. */
-  const latest = new Map<string, StatusRecord>();
-  const isNews = (record: StatusRecord): boolean => {
+  /** The latest record of each node for each set of log positions, if it has not been written yet. */
+  const held = new Map<string, StatusRecord>();
+  let heldUntil = -Infinity;
+  const thinned = (record: StatusRecord): readonly StatusRecord[] => {
     const { node, time, role, term, log = {} } = record;
     const id = `${node} ${Object.keys(log).join()}`;
-    const before = latest.get(id);
-    if (before && before.role === role && before.term === term && time < before.time + THINNED_NS)
-      return false;
-    latest.set(id, record);
-    return true;
+    const before = held.get(id);
+    held.set(id, record);
+    const ended = before && (before.role !== role || before.term !== term) ? [before] : [];
+    if (time < heldUntil) return ended;
+    heldUntil = time + THINNED_NS;
+    const due = [...ended, ...held.values()];
+    held.clear();
+    return due;
   };
   return (records) => {
-    const kept = records.filter((record) => remaining-- > 0 || isNews(record));
+    const kept = records.flatMap((record) => (remaining-- > 0 ? record : thinned(record)));
     if (kept.length === 0) return;
     try {
       appendFileSync(join(folder, FILE), kept.map((one) => `${maskedJson(JSON.stringify(one))}\n`).join(''));

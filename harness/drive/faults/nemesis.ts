@@ -39,7 +39,7 @@ import { ignoringFullDisk } from '../../record/full-disk.ts';
 
 /** The time limit for injecting a fault, not counting the time that it may wait for an election or a restart. */
 const injectTimeoutMs = 25_000;
-/** This many faults wait for their time at once, because a signal needs quadratic time to take its listeners. */
+/** Faults are scheduled in batches of this size, because adding listeners to one signal takes quadratic time. */
 const faultsPerBatch = 500;
 /** The time limit for healing a fault, not counting the time that a restart may take. */
 const healTimeoutMs = 30_000;

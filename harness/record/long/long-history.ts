@@ -54,7 +54,7 @@ interface Open extends Invoked {
   state: 'pending' | 'unknown' | 'ended';
 }
 
-/** No late response comes once both this many operations have begun, and this long has passed since the deadline. */
+/** A late response is no longer expected once this many further operations have begun, and this much time has passed. */
 const FORGOTTEN_AFTER = { operations: 2 ** 16, ns: 20 * MAX_LATE_ANSWER_NS };
 
 /** Forgets the processes that have retired, of which there is one for each unknown outcome. */

@@ -64,7 +64,7 @@ interface Waiting {
  * Of the others, one in `every` is kept, and stands for the operations of its kind that ended since the last one. So
  * are the last one before most annotations, and those on both sides of each pause. The number of operations of each kind
  * between two faults, and the length of each outage, are therefore exact. The size of the sample depends on the duration
- * of the test and on the number of slow operations, but not on the number of errors.
+ * of the test and on the number of slow operations, but not on the rate of other operations or errors.
  */
 export class Sampler {
   readonly #every: number;

@@ -1,5 +1,6 @@
 import { constants, deflateRawSync } from 'node:zlib';
 import type { Anomaly, History, Operation } from 'knossos-js';
+import { annotationsNamed } from '../../record/annotations.ts';
 import { isCallback } from '../../record/callback-process.ts';
 import { decode } from 'knossos-js/authoring';
 import { escapeControls } from 'knossos-js/results';
@@ -43,7 +44,7 @@ const SAMPLE_OPERATIONS = 20_000;
 const MARGIN = 0.9;
 const LEAST_SHARE = 0.001;
 const MOST_ANOMALIES = 50;
-/** If not all operations fit, those around this many faults are kept. With more, each window would be too narrow to read. */
+/** The page of a long history has the details around this many faults. With more, each would get too few to read. */
 const MOST_FAULTS = 200;
 /** The maximum number of intervals in which a node has a role other than the leader's. */
 const MOST_ROLES = 10_000;
@@ -72,10 +73,12 @@ export function embed(
   const { long } = run;
   const { length } = long ?? run.history;
   const accused = anomaliesOf(run).flatMap(({ operations }) => operations);
-  const faultTimes = faults
-    .filter((_, i) => (i * MOST_FAULTS) % faults.length < MOST_FAULTS)
-    .flatMap(({ from, to = from }) => [from, to]);
-  const reportTimes = reportsOf(run.annotations).map(({ at }) => at);
+  const shownFaults = long ? spreadOver(faults.filter(({ tookEffect }) => tookEffect)) : faults;
+  const faultTimes = shownFaults.flatMap(({ from, to = from }) => [from, to]);
+  const reportTimes = [
+    ...reportsOf(run.annotations).map(({ at }) => at),
+    ...annotationsNamed(run.annotations, 'crash').map(({ time, details }) => (details?.since ?? time) / 1e9),
+  ];
   const idAt = (time: number): number => {
     const first = lowerBound(0, callTime.length - 1, (row) => (callTime[row] as number) < time * 1e9);
     return origin && long ? (origin[first] as number) : first;
@@ -150,6 +153,10 @@ function contextWithin(
     if (bytesOf(ofNodes) <= mostBytes || share < LEAST_SHARE) return { context: packed.context, ofNodes };
   }
 }
+
+/** Returns at most {@link MOST_FAULTS} evenly spaced faults, including the last one. */
+const spreadOver = (faults: readonly RecordedFault[]): RecordedFault[] =>
+  faults.filter((_, i) => ((faults.length - 1 - i) * MOST_FAULTS) % faults.length < MOST_FAULTS);
 
 /** Formats the intervals for the page. The leaders and the outages are shown throughout, however many there are. */
 function intervalsNear(focus: Focus, all: readonly NodeInterval[]): NodeInterval[] {
