@@ -8,14 +8,23 @@ import { pausesOption } from '../../shared/sql/sql-variations.ts';
 
 type ServerSettings = Readonly<Record<string, string>>;
 
-const BITMAP = { enable_seqscan: 'off', enable_indexscan: 'off', enable_indexonlyscan: 'off' };
+/**
+ * Before version 18, a disabled scan that the planner cannot avoid has an enormous cost. That cost makes the server compile
+ * the statement with LLVM, which takes far longer than executing it.
+ */
+const without = (...scans: readonly string[]): ServerSettings => ({
+  ...Object.fromEntries(scans.map((scan) => [`enable_${scan}scan`, 'off'])),
+  jit: 'off',
+});
+
+const BITMAP = without('seq', 'index', 'indexonly');
 
 /** The planner's settings for each value of the option `plans`. */
 const PLANS: Readonly<Record<string, ServerSettings>> = {
   default: {},
-  index: { enable_seqscan: 'off', enable_bitmapscan: 'off' },
+  index: without('seq', 'bitmap'),
   bitmap: BITMAP,
-  sequential: { enable_indexscan: 'off', enable_indexonlyscan: 'off', enable_bitmapscan: 'off' },
+  sequential: without('index', 'indexonly', 'bitmap'),
   generic: { plan_cache_mode: 'force_generic_plan' },
   parallel: {
     ...BITMAP,
