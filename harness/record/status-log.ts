@@ -32,12 +32,20 @@ const StatusRecord = v.object({
 
 export type StatusLog = (records: readonly StatusRecord[]) => void;
 
-/** Returns a function that appends records to a run's `status.jsonl`. It never throws, because only the report needs them. */
-export function statusLogIn(folder: string): StatusLog {
+/**
+ * Returns a function that appends records to a run's `status.jsonl`. Disposing of it writes the records that it still holds.
+ * It never throws, because only the report needs the records.
+ */
+export function statusLogIn(folder: string): StatusLog & Disposable {
   let remaining = ALL_RECORDS;
   /** The latest record of each node for each set of log positions, if it has not been written yet. */
   const held = new Map<string, StatusRecord>();
   let heldUntil = -Infinity;
+  const release = (): readonly StatusRecord[] => {
+    const records = [...held.values()];
+    held.clear();
+    return records;
+  };
   const thinned = (record: StatusRecord): readonly StatusRecord[] => {
     const { node, time, role, term, log = {} } = record;
     const id = `${node} ${Object.keys(log).join()}`;
@@ -46,12 +54,9 @@ export function statusLogIn(folder: string): StatusLog {
     const ended = before && (before.role !== role || before.term !== term) ? [before] : [];
     if (time < heldUntil) return ended;
     heldUntil = time + THINNED_NS;
-    const due = [...ended, ...held.values()];
-    held.clear();
-    return due;
+    return [...ended, ...release()];
   };
-  return (records) => {
-    const kept = records.flatMap((record) => (remaining-- > 0 ? record : thinned(record)));
+  const write: StatusLog = (kept) => {
     if (kept.length === 0) return;
     try {
       appendFileSync(join(folder, FILE), kept.map((one) => `${maskedJson(JSON.stringify(one))}\n`).join(''));
@@ -59,6 +64,9 @@ export function statusLogIn(folder: string): StatusLog {
       // If the disk is full, the history's recorder reports that.
     }
   };
+  const append: StatusLog = (records) =>
+    write(records.flatMap((record) => (remaining-- > 0 ? record : thinned(record))));
+  return Object.assign(append, { [Symbol.dispose]: () => write(release()) });
 }
 
 /** Reads the valid records of a run, in chronological order. The result is empty if the file is missing or unreadable. */

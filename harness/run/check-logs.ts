@@ -124,5 +124,6 @@ export async function recordPrintedStatus(
   if (printedReports === undefined) return;
   // If a log cannot be read, the check of the printed reports has already said so.
   const { lines } = await readLogLines(folder, plan.nodes).catch(() => ({ lines: [] }));
-  statusLogIn(folder)(printedStatus(printedReports, withWrittenTimes(lines, { plan, annotations })));
+  using statusLog = statusLogIn(folder);
+  statusLog(printedStatus(printedReports, withWrittenTimes(lines, { plan, annotations })));
 }

@@ -95,7 +95,7 @@ export function openRecording(folder: string, plan: Plan, time: Time): Recording
   opened.use(followLogs(folder, plan.nodes, time));
   const journal = opened.use(openHealJournal(folder));
   const { write: clientLog } = opened.use(openClientLog(folder));
-  const statusLog = statusLogIn(folder);
+  const statusLog = opened.use(statusLogIn(folder));
   const readLog = (node: string) => readLogLines(folder, [node]);
   return Object.assign(opened.move(), { recorder, messageLog, statusLog, journal, clientLog, readLog });
 }
