@@ -17,7 +17,7 @@ import { withHistoryOfKey, withLeadUp } from './lead-up.ts';
 import { emptyStatistics, statistics, type CutShort, type ExactStatistics } from './statistics.ts';
 import { inThread } from './threads.ts';
 import type { NamedSubject } from './tasks.ts';
-import type { ReadHistory } from '../record/annotations.ts';
+import { isObservation, type ReadHistory } from '../record/annotations.ts';
 import { leaves } from '../record/leaves.ts';
 import { readOperations, type LongHistory, type RunHistory } from '../record/long/long-history.ts';
 import { readPart } from '../record/long/parts.ts';
@@ -175,8 +175,8 @@ async function judgeInParts(
     long.parts.length === 0 ? [] : workload.checkers(subject.options, subject.models).map(({ name }) => name);
   // The checkers of the included workloads keep to their deadlines, so the thread needs none.
   const limits = { until: Infinity, memoryBytes: memoryBytes + loadingBytes(0), signal };
-  // Each part gets a copy of the annotations, so the two most frequent kinds, which no checker needs, are left out.
-  const needed = annotations.filter(({ name }) => name !== 'role' && name !== 'size');
+  // Each part gets a copy of the annotations, so those that no checker needs are left out.
+  const needed = annotations.filter(({ name }) => !isObservation(name));
   const task = {
     ...subject,
     path: long.path,

@@ -412,6 +412,12 @@ export const annotationsNamed = <Name extends AnnotationName>(
 ): AnnotationNamed<Name>[] =>
   annotations.filter((one): one is AnnotationNamed<Name> => names.includes(one.name as Name));
 
+/**
+ * Returns whether annotations with this name record the role or the size of a node. A long test has very many of them,
+ * and neither a checker nor a count of operations depends on them.
+ */
+export const isObservation = (name: string): boolean => name === 'role' || name === 'size';
+
 /** Returns the annotation that records the start of a phase, or undefined if the run did not get that far. */
 export const phaseAnnotation = (
   annotations: readonly Annotation[],

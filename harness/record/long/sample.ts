@@ -1,5 +1,6 @@
 import type { History, HistoryEvent, Mark } from 'knossos-js';
 import { isNoAnswer, kindOfError } from '../../support/error-kinds.ts';
+import { isObservation } from '../annotations.ts';
 import { Spans } from './spans.ts';
 
 /**
@@ -86,8 +87,7 @@ export class Sampler {
   }
 
   annotation({ name }: Mark, at: number, length: number): void {
-    // These are frequent, and no count begins or ends at them.
-    if (name !== 'role' && name !== 'size') this.#flushAll();
+    if (!isObservation(name)) this.#flushAll();
     this.#lines.add(at, length);
   }
 
