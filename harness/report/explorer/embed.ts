@@ -31,7 +31,7 @@ import { NOTHING, WORD, type Numbers, type OperationColumns } from './columns.ts
 import type { Gap, Manifest } from './manifest.ts';
 import { nearest, packContext, type Focus } from './pack-context.ts';
 import { columnsOfTotals, totalsOf } from './totals.ts';
-import { rowsOf, windowsOf } from './windows.ts';
+import { evenlySpaced, rowsOf, windowsOf } from './windows.ts';
 import { lowerBound } from '../../support/lower-bound.ts';
 
 /** The maximum number of operations in a page. Browsers take too long to open larger pages. */
@@ -73,7 +73,12 @@ export function embed(
   const { long } = run;
   const { length } = long ?? run.history;
   const accused = anomaliesOf(run).flatMap(({ operations }) => operations);
-  const shownFaults = long ? spreadOver(faults.filter(({ tookEffect }) => tookEffect)) : faults;
+  const shownFaults = long
+    ? evenlySpaced(
+        faults.filter(({ tookEffect }) => tookEffect),
+        MOST_FAULTS,
+      )
+    : faults;
   const faultTimes = shownFaults.flatMap(({ from, to = from }) => [from, to]);
   const reportTimes = [
     ...reportsOf(run.annotations).map(({ at }) => at),
@@ -153,10 +158,6 @@ function contextWithin(
     if (bytesOf(ofNodes) <= mostBytes || share < LEAST_SHARE) return { context: packed.context, ofNodes };
   }
 }
-
-/** Returns at most {@link MOST_FAULTS} evenly spaced faults, including the last one. */
-const spreadOver = (faults: readonly RecordedFault[]): RecordedFault[] =>
-  faults.filter((_, i) => ((faults.length - 1 - i) * MOST_FAULTS) % faults.length < MOST_FAULTS);
 
 /** Formats the intervals for the page. The leaders and the outages are shown throughout, however many there are. */
 function intervalsNear(focus: Focus, all: readonly NodeInterval[]): NodeInterval[] {

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { rowsOf, windowsOf } from './windows.ts';
+import { evenlySpaced, rowsOf, windowsOf } from './windows.ts';
 
 const cases = fc.integer({ min: 1, max: 2000 }).chain((length) => {
   const rows = fc.array(fc.nat(length - 1), { maxLength: 8 });
@@ -24,6 +24,18 @@ test('the windows have at most as many rows as allowed, and each violation has i
         Math.min(length - 1, row + radius),
       ]);
       expect(rows).toEqual(expect.arrayContaining([...near, ...others]));
+    }),
+  );
+});
+
+test('evenly spaced items end with the last one, and no gap is longer than necessary', async () => {
+  await fc.assert(
+    fc.property(fc.integer({ min: 1, max: 2000 }), fc.integer({ min: 1, max: 300 }), (length, most) => {
+      const chosen = evenlySpaced([...Array.from({ length }).keys()], most);
+      expect(chosen).toHaveLength(Math.min(length, most));
+      expect(chosen.at(-1)).toBe(length - 1);
+      const gaps = chosen.map((item, i) => item - (chosen[i - 1] ?? -1));
+      expect(Math.max(...gaps)).toBe(Math.ceil(length / most));
     }),
   );
 });

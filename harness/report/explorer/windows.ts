@@ -27,6 +27,10 @@ export function windowsOf(
   return widest(others, widest(violations, [], most / 2), most);
 }
 
+/** Returns `most` evenly spaced items, including the last one, or all items if there are no more than that. */
+export const evenlySpaced = <T>(items: readonly T[], most: number): T[] =>
+  items.filter((_, i) => ((items.length - 1 - i) * most) % items.length < most);
+
 const sizeOf = (windows: readonly Rows[]): number =>
   windows.reduce((sum, [first, end]) => sum + end - first, 0);
 
