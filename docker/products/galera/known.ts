@@ -29,6 +29,13 @@ export const known: readonly KnownProblem[] = [
     },
   },
   {
+    signature: [...NO_RECOVERY, '*/no verdict/errors that no fault explains'],
+    reason:
+      'If a statement is aborted while the server parses the triggers of its table, the server takes them for invalid, and keeps rejecting writes.',
+    issue: 'findings/mariadb-interrupted-trigger.sh',
+    when: { options: { constraints: ['triggers'] }, message: ['has an error in its body'] },
+  },
+  {
     signature: '*/no verdict/growth of a node per operation',
     reason:
       'The memory of a server sometimes grows by 60 to 100 MB a second until it is restarted. The cause is unknown.',
