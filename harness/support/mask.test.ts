@@ -28,6 +28,28 @@ test('no spelling of a secret remains in a text, and masking it again changes no
   );
 });
 
+test('a secret is masked exactly, whichever of its characters are encoded for a URL', async () => {
+  const inHex = (character: string): string =>
+    Buffer.from(character).toString('hex').replaceAll(/../g, '%$&');
+  const encoders = [encodeURI, inHex, (character: string) => inHex(character).toUpperCase()];
+  const choices = fc.array(fc.constantFrom(...encoders), { minLength: 1 });
+  const other = fc.string({ unit: fc.constantFrom('x', '%20', '%', ' ', 'é') });
+  await fc.assert(
+    fc.property(other, secret, choices, other, (before, one, chosen, after) => {
+      const encoded = Array.from(one, (character, i) => chosen[i % chosen.length]!(character)).join('');
+      expect(new Mask([one]).text(before + encoded + after)).toBe(`${before}[masked]${after}`);
+    }),
+  );
+});
+
+test.for([
+  ['a query', 'correct horse/battery9', 'p=correct+horse%2Fbattery9&', 'p=[masked]&'],
+  ['a text that was cut off', 'wJalrXU/tnFEMI+K7MD', 'at wJalrXU%2ftnFEMI%2…', 'at [masked]…'],
+  ['Base64', 'q7>>>???Q', encodeURIComponent(btoa('q7>>>???Q')), '[masked]'],
+] as const)('a secret that is encoded for a URL is masked in %s', ([, one, text, expected]) => {
+  expect(new Mask([one]).text(text)).toBe(expected);
+});
+
 test('a secret cannot be decoded from the Base64 of a longer text', async () => {
   await fc.assert(
     fc.property(fc.string(), secret, fc.string(), (before, one, after) => {

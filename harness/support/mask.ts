@@ -1,4 +1,5 @@
 /** Finds secrets and the passwords of URLs in text, and replaces them. `secrets.ts` decides what the secrets are. */
+import { lowerBound } from './lower-bound.ts';
 
 /** The text that replaces a secret. In a history, the closing bracket is preceded by a number. */
 export const MASK = '[masked]';
@@ -25,6 +26,8 @@ const URL_PASSWORD =
 const MAY_HAVE_URL = String.raw`:\\?/\\?/|(?:[Ww](?:or)?d|W(?:OR)?D)=`;
 /** A secret that was cut off is recognized if at least this many characters of it precede the `…`. */
 const LEAST_PREFIX = 8;
+/** Matches a byte that is encoded for a URL, or what remains of it where a text was cut off. */
+const ESCAPE = /%(?:([\dA-Fa-f]{2})|[\dA-Fa-f]?(?=…))/g;
 
 const JSON_STRING = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?/g;
 /** Matches the fields whose values are terms of Labrys' own, such as `could-not-run`, on which programs depend. */
@@ -62,7 +65,9 @@ export class Mask {
     const patterns = [...new Set(starts)].map((text) =>
       text.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`),
     );
-    this.#suspect = new RegExp([MAY_HAVE_URL, ...patterns].join('|'));
+    this.#suspect = new RegExp(
+      [MAY_HAVE_URL, ...patterns, ...(patterns.length > 0 ? ['%[\\dA-Fa-f]{2}'] : [])].join('|'),
+    );
   }
 
   /** Masks prose, such as an error message or a line of a log. */
@@ -105,7 +110,23 @@ export class Mask {
    */
   spans(text: string, isProse: boolean, preceding = ''): readonly Span[] {
     if (!this.#suspect.test(text)) return [];
-    const spans = [...urlSpans(text)];
+    const spans = [...urlSpans(text), ...this.#formSpans(text, isProse, preceding)];
+    // Programs differ in which characters they encode for a URL, so the text is also searched after decoding it.
+    if (text.includes('%')) {
+      const { decoded, positionOf } = percentDecoded(text);
+      for (const [from, to] of this.#formSpans(decoded, isProse, preceding))
+        spans.push([positionOf(from), positionOf(to)]);
+    }
+    if (spans.length === 0) return spans;
+    // Leave existing masks alone, so that masking a text again keeps their numbers.
+    const masks = new Set<number>();
+    for (const { 0: mask, index } of text.matchAll(MASKS))
+      for (let i = 0; i < mask.length; i++) masks.add(index + i);
+    const isMasked = ([from, to]: Span): boolean => masks.has(from) && masks.has(to - 1) && to - from < 20;
+    return merged(spans.filter((span) => !isMasked(span)));
+  }
+
+  *#formSpans(text: string, isProse: boolean, preceding: string): Generator<Span> {
     for (const { text: form, where } of this.#forms) {
       for (let at = text.indexOf(form); at >= 0; at = text.indexOf(form, at + 1)) {
         const to = at + form.length;
@@ -115,17 +136,10 @@ export class Mask {
           (isWord && where === 'word' && isProse) ||
           (isWord && LABEL.test((at < LABEL_LENGTH ? preceding : '') + before(text, at)))
         )
-          spans.push([at, to]);
+          yield [at, to];
       }
-      if (where === 'anywhere') for (const span of cutSpans(text, form)) spans.push(span);
+      if (where === 'anywhere') yield* cutSpans(text, form);
     }
-    if (spans.length === 0) return spans;
-    // Leave existing masks alone, so that masking a text again keeps their numbers.
-    const masks = new Set<number>();
-    for (const { 0: mask, index } of text.matchAll(MASKS))
-      for (let i = 0; i < mask.length; i++) masks.add(index + i);
-    const isMasked = ([from, to]: Span): boolean => masks.has(from) && masks.has(to - 1) && to - from < 20;
-    return merged(spans.filter((span) => !isMasked(span)));
   }
 }
 
@@ -147,6 +161,26 @@ function* urlSpans(text: string): Generator<Span> {
   for (const { indices } of text.matchAll(URL_PASSWORD)) yield indices?.slice(1).find(Boolean) as Span;
 }
 
+/**
+ * Replaces each `%XX` with the Latin-1 character for that byte. `positionOf` converts a position in the result to the
+ * position in `text`.
+ */
+function percentDecoded(text: string): { decoded: string; positionOf: (position: number) => number } {
+  // For each escape, its end in the result, and the number of characters that have been saved up to there.
+  const ends: number[] = [];
+  const saved: number[] = [];
+  const decoded = text.replaceAll(ESCAPE, (escape, byte: string | undefined, at: number) => {
+    const character = byte === undefined ? '' : String.fromCodePoint(Number.parseInt(byte, 16));
+    const total = (saved.at(-1) ?? 0) + escape.length - character.length;
+    saved.push(total);
+    ends.push(at + escape.length - total);
+    return character;
+  });
+  const positionOf = (position: number): number =>
+    position + (saved[lowerBound(0, ends.length, (i) => (ends[i] as number) <= position) - 1] ?? 0);
+  return { decoded, positionOf };
+}
+
 /** Finds the beginnings of a secret that remain where a text was shortened. */
 function* cutSpans(text: string, secret: string): Generator<Span> {
   if (secret.length <= LEAST_PREFIX) return;
@@ -166,7 +200,7 @@ function partsOf(secret: string): readonly string[] {
 }
 
 /**
- * Returns the ways in which a secret is written in JSON, in string literals, in URLs, in shell commands, in Base64, and
+ * Returns the ways in which a secret is written in JSON, in string literals, in a decoded query, in shell commands, in Base64, and
  * in a file read as Latin-1.
  */
 function spellingsOf(secret: string): readonly string[] {
@@ -184,8 +218,7 @@ function spellingsOf(secret: string): readonly string[] {
     inSingleQuotes,
     inSingleQuotes.replaceAll("'", String.raw`\'`),
     secret.replaceAll("'", String.raw`'\''`),
-    encodeURIComponent(secret.toWellFormed()),
-    String(new URLSearchParams({ p: secret })).slice(2),
+    secret.replaceAll(' ', '+'),
     ...(PLAIN.test(secret) ? [] : inBase64(Buffer.from(secret))),
   ];
   return [...new Set(spellings.flatMap((text) => [text, Buffer.from(text).toString('latin1')]))];
