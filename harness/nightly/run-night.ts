@@ -9,6 +9,7 @@ import { entriesOf } from '../known-problem.ts';
 import { readConfig } from '../plan/load-config.ts';
 import { Scheduler, usableProcessors } from '../run/scheduler.ts';
 import { interrupts } from '../support/interrupt.ts';
+import { maskedCopy } from '../support/secrets.ts';
 import { KeptRuns } from './keep/kept-runs.ts';
 import { NightRecord } from './campaign/night-record.ts';
 import { readTests } from './schedule/read-tests.ts';
@@ -99,7 +100,7 @@ async function runTests(
   const record = await NightRecord.begin(
     results,
     name,
-    { tests, known: entriesOf(config.known), shard },
+    { tests, known: maskedCopy(entriesOf(config.known)), shard },
     print,
   );
   const keep = options.keep && new KeptRuns(record, options.keep, (line) => print(escapeControls(line)));

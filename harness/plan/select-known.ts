@@ -2,7 +2,7 @@ import { UsageError } from '../errors.ts';
 import { entriesOf, hasExpired, withoutPrefix, type KnownEntry } from '../known-problem.ts';
 import type { Plan, PlannedProblem } from '../record/plan.ts';
 import { systemPartOf, workloadPartOf } from '../record/signature.ts';
-import { currentMask } from '../support/secrets.ts';
+import { currentMask, maskedCopy } from '../support/secrets.ts';
 import type { System } from '../system.ts';
 import type { TestOptions } from './test-options.ts';
 
@@ -39,9 +39,10 @@ function select(
   const now = new Date().toISOString();
   return entries.flatMap(({ signature, reason, issue, when, until }) => {
     const symptom = withoutPrefix(signature, prefix) ?? withoutPrefix(currentMask().data(signature), prefix);
+    // Results quote the reason and the link, which may have a password.
     return symptom === undefined || hasExpired({ until }, now)
       ? []
-      : { symptom, reason, issue, when, until, source };
+      : { symptom, reason: maskedCopy(reason), issue: maskedCopy(issue), when, until, source };
   });
 }
 

@@ -19,6 +19,7 @@ const ENVIRONMENT = {
   D_PASSWORD: 'refused',
   E_PASSWORD: 'could-not-run',
 };
+const LINK = 'https://bot:planted-in-link@tracker.example/12';
 
 const runIn = (results: string): string => dirname(globSync(join(results, '*/plan.json'))[0] ?? '');
 
@@ -52,7 +53,10 @@ describe.skipIf(noNamespaces)(unless(noNamespaces, 'secrets stay out of the resu
     const results = join(folder.path, 'results');
     const tests = ['forget', 'crash'].map((mistake) => `${SYSTEM.join(' ')} --option mistake=${mistake}`);
     const onChange = `cat - "$LABRYS_NOTICES" > ${results}/notices`;
-    const flags = [...tests, '--results', results, '--on-change', onChange, '--json'];
+    const config = join(folder.path, 'labrys.config.mjs');
+    const known = [{ signature: 'other', reason: 'It is slow.', issue: LINK }];
+    writeFileSync(config, `export default ${JSON.stringify({ known })};`);
+    const flags = [...tests, '--results', results, '--config', config, '--on-change', onChange, '--json'];
     const ended = await start(['nightly', ...flags], ENVIRONMENT).finished;
     expect(ended.code, ended.stdout + ended.stderr).toBe(1);
     expect(readFileSync(join(results, 'notices'), 'utf8')).toContain('password=[masked]');
@@ -68,10 +72,12 @@ test('a signature with a secret that only the recipe reveals can be copied to th
   expect(signatures[0]).toContain('login=[masked]');
 
   const config = join(folder.path, 'labrys.config.mjs');
-  const known = [{ signature: signatures, reason: 'The store forgets writes.' }];
+  const known = [{ signature: signatures, reason: 'The store forgets writes.', issue: LINK }];
   writeFileSync(config, `export default ${JSON.stringify({ known })};`);
-  const again = await labrys(...words, '--results', folder.path, '--config', config);
+  using results = scratch();
+  const again = await labrys(...words, '--results', results.path, '--config', config);
   expect(again.stdout).toContain('This violation is known.');
+  expect(plantedIn(results.path, again)).toEqual([]);
 });
 
 test('a Maelstrom program inherits only the harmless variables', async () => {
