@@ -68,12 +68,22 @@ export async function readForJudge(
 
 /** Returns the options for a sample of the history at `path` that keeps apart all errors that are judged differently. */
 export function samplingOf(
-  { deadlineMs, requires }: Pick<Plan, 'deadlineMs'> & { readonly requires: Partial<Plan['requires']> },
+  {
+    deadlineMs,
+    requires,
+    known = [],
+  }: Pick<Plan, 'deadlineMs' | 'known'> & { readonly requires: Partial<Plan['requires']> },
   path: string,
 ): SampleOptions {
   const end = lastPhaseIn(path);
   const meaningOf = meaningsIn(end ? [knownAnnotation(end)] : [], requires.expectedErrors);
-  return { deadlineMs, classOf: (message) => JSON.stringify(Object.values(meaningOf(message))) };
+  const knownTexts = [...new Set(known.flatMap(({ when }) => when?.message ?? []))];
+  const classOf = (message: string): string =>
+    JSON.stringify([
+      ...Object.values(meaningOf(message)),
+      ...knownTexts.filter((text) => message.includes(text)),
+    ]);
+  return { deadlineMs, classOf };
 }
 
 /** The results for a whole history, which were combined from those for its parts. */

@@ -21,6 +21,7 @@ const ENDINGS = {
   refusal: (id: number) => ['fail', new NotApplied(`status 409 for ${id}`)],
   failedRead: (id: number) => ['fail', new Error(`status 502 for ${id}`)],
   outage: (id: number) => ['info', new Error(`status 500 for ${id}`)],
+  known: (id: number) => ['info', new Error(`status 507 for ${id}`)],
   expected: (id: number) => ['info', new Error(`status 503 for ${id}`)],
   routine: (id: number) => ['info', new RoutineError(`status 202 for ${id}`)],
   surprise: (id: number) => ['info', new Surprise(`status 418 for ${id}`)],
@@ -33,7 +34,19 @@ const ENDINGS = {
 } satisfies Record<string, (id: number) => ['fail' | 'info', Error]>;
 type Ending = keyof typeof ENDINGS;
 
-const PLAN = { deadlineMs: 3000, requires: { expectedErrors: [{ source: 'status 503', flags: '' }] } };
+const KNOWN = 'status 507';
+const PLAN = {
+  deadlineMs: 3000,
+  requires: { expectedErrors: [{ source: 'status 503', flags: '' }] },
+  known: [
+    {
+      symptom: 'no verdict',
+      reason: 'The disk fills.',
+      source: 'system' as const,
+      when: { message: [KNOWN] },
+    },
+  ],
+};
 /** The number of successful writes with which each history begins. They last longer than the nodes may warm up. */
 const WARM_UP = 1100;
 
@@ -78,6 +91,7 @@ function summaryOf({ history, annotations }: RunHistory) {
     unknown,
     surprises,
     unexplained: errorsIn(unexplained),
+    known: errorsIn(unexplained.filter(({ message }) => message.includes(KNOWN))),
     violations: errorsIn(violations),
   };
 }
@@ -117,3 +131,8 @@ test.each([
     expect(sampled.unexplained).toBe(unexplained);
   },
 );
+
+test('a frequent error that is known does not stand for a rare one that differs only in a number', async () => {
+  const { sampled } = await bothWays([...many(333, 'known'), 'outage', ...many(333, 'known')]);
+  expect(sampled).toMatchObject({ unexplained: 667, known: 666 });
+});
