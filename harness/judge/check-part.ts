@@ -6,7 +6,7 @@ import { recordedFaults } from '../record/recorded-faults.ts';
 import { check, type Subject } from './check.ts';
 import type { Checked } from './checked.ts';
 import { endStateOf, type EndState } from './end-state.ts';
-import { isolatedWrites, type Health } from './health.ts';
+import { isolatedWrites, type IsolatedWrites } from './health.ts';
 import { requiredEvents, type SeenEvents } from './statistics.ts';
 
 export interface PartToCheck {
@@ -21,12 +21,14 @@ export interface PartToCheck {
   readonly memoryBytes: number;
 }
 
-/** The results of the checkers for one part, and the statistics that need all operations on its keys. */
+/**
+ * The results of the checkers for one part, and the statistics that need all operations on its keys. Operations are
+ * identified by the ids that they have in the whole history.
+ */
 export interface CheckedPart {
-  /** Operations are identified by the ids that they have in the whole history. */
   readonly checks: readonly Checked[];
   readonly endState: EndState;
-  readonly isolated: Health['isolated'];
+  readonly isolated: IsolatedWrites;
   /** The results of the required events in this part and the earlier ones. */
   readonly seen: SeenEvents;
 }
@@ -45,7 +47,10 @@ export async function checkPart(subject: Subject, request: PartToCheck): Promise
   return {
     checks,
     endState: endStateOf(history, workload.reads, phaseAnnotation(annotations, 'final')?.time ?? Infinity),
-    isolated: isolatedWrites(history, annotations, faults, plan.nodes, workload.reads),
+    isolated: isolatedWrites(history, annotations, faults, plan.nodes, workload.reads).map(([node, rows]) => [
+      node,
+      rows.map((row) => ids?.[row] ?? row),
+    ]),
     seen: Object.fromEntries(
       events.map(([what, occurred]) => {
         const here = seen[what] === true || occurred(history);

@@ -71,7 +71,8 @@ export function healthOf(
   const isRead = history.names.map((name) => reads.includes(name));
   const isWrite = (id: number): boolean => !isRead[history.f[id] as number];
   const losses = lossesOf(annotations, faults, nodes);
-  const isolated = needsMajority ? isolatedWrites(history, annotations, faults, nodes, reads) : undefined;
+  const writes = needsMajority ? isolatedWrites(history, annotations, faults, nodes, reads) : [];
+  const isolated = mostIsolatedWrites(writes.map(([node, rows]) => [node, rows.length]));
   const silence = silenceOf(history, annotations, losses, options, isWrite);
   const throughput = throughputOf(history, annotations, losses, options);
   const growth = growthOf(history, annotations, nodes);
@@ -84,13 +85,24 @@ export function healthOf(
   };
 }
 
+/** Returns the node with the most writes, given the number for each node. */
+export function mostIsolatedWrites(
+  counts: Iterable<readonly [node: string, writes: number]>,
+): Health['isolated'] {
+  const [most] = [...counts].toSorted((a, b) => b[1] - a[1]);
+  return most && { node: most[0], writes: most[1] };
+}
+
+/** For each node, the writes that it acknowledged while it was isolated. The list is empty if no node was isolated. */
+export type IsolatedWrites = readonly (readonly [node: string, operations: readonly number[]])[];
+
 export function isolatedWrites(
   history: History,
   annotations: readonly Annotation[],
   faults: readonly RecordedFault[],
   nodes: readonly string[],
   reads: readonly string[],
-): Health['isolated'] {
+): IsolatedWrites {
   const isRead = history.names.map((name) => reads.includes(name));
   const isWrite = (id: number): boolean => !isRead[history.f[id] as number];
   const isolations = history.nodes.map((node) =>
@@ -99,9 +111,9 @@ export function isolatedWrites(
   // Find out when each node's clients started using other nodes. From then on, a client's results say nothing about the
   // node that it was assigned to.
   const usedOthersSince = annotationsNamed(annotations, 'phase').at(-1)?.details?.usedOthersSince;
-  if (usedOthersSince === undefined || isolations.every(({ length }) => length === 0)) return undefined;
+  if (usedOthersSince === undefined || isolations.every(({ length }) => length === 0)) return [];
   const until = history.nodes.map((node) => usedOthersSince[node] ?? Infinity);
-  const writes = isolations.map(() => 0);
+  const writes = isolations.map((): number[] => []);
   /** For each node, the number of its isolations that have begun, and the latest time at which one of them ends. */
   const begun = isolations.map(() => ({ count: 0, until: -Infinity }));
   for (let id = 0; id < history.length; id++) {
@@ -111,10 +123,9 @@ export function isolatedWrites(
     const [own, state] = [isolations[node] ?? [], begun[node] as (typeof begun)[number]];
     for (let next = own[state.count]; next && next[0] < from; next = own[++state.count])
       state.until = Math.max(state.until, next[1]);
-    if (to < state.until && hasChanged(history.operation(id))) writes[node]!++;
+    if (to < state.until && hasChanged(history.operation(id))) writes[node]?.push(id);
   }
-  const most = writes.indexOf(Math.max(...writes));
-  return { node: history.nodes[most] as string, writes: writes[most] as number };
+  return history.nodes.map((node, i) => [node, writes[i] ?? []]);
 }
 
 /**

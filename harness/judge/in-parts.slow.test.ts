@@ -13,6 +13,7 @@ import listAppend from '../../workloads/list-append.ts';
 import register from '../../workloads/register.ts';
 import rwRegister from '../../workloads/rw-register.ts';
 import { prepare } from '../plan/prepare.ts';
+import type { Annotation } from '../record/annotations.ts';
 import { readOperations, scanHistory, type LongHistory } from '../record/long/long-history.ts';
 import type { Division } from '../record/long/parts.ts';
 import { writeResult } from '../record/result-file.ts';
@@ -38,7 +39,13 @@ const hasEmptyPart = ({ valid, reason = '' }: Verdict): boolean =>
   valid === 'unknown' && /^no (read|successful transaction)|^every read overlapped/.test(reason);
 
 /** Checks the events as a whole and in parts. */
-async function bothWays(events: readonly Event[], workload: object, model: ModelName, division: Division) {
+async function bothWays(
+  events: readonly Event[],
+  workload: object,
+  model: ModelName,
+  division: Division,
+  { annotations = [], failingPart = -1 }: { annotations?: readonly Annotation[]; failingPart?: number } = {},
+) {
   using folder = temporary();
   const path = join(folder.path, 'history.jsonl');
   const lines = events
@@ -51,11 +58,22 @@ async function bothWays(events: readonly Event[], workload: object, model: Model
   const { verdict: whole } = await check(subject, 0, read, { ...limits, deadline: Date.now() + limits.ms });
   const long = (await scanHistory(path, { division, deadlineMs: 1000 })).long as LongHistory;
   const plan = { nodes: ['n1', 'n2'], clients: 4, requires: { okOperations: 1, faultsConfirmed: false } };
-  const { checks, exact } = await checkInParts(long, [model], async (part, seen) => ({
-    answer: await checkPart(subject, { path, part, annotations: [], plan, seen, ...limits }),
-  }));
+  const { checks, exact } = await checkInParts(long, [model], async (part, seen) =>
+    part === long.parts[failingPart]
+      ? { failed: 'it broke', hasThrown: true }
+      : {
+          answer: await checkPart(subject, { path, part, annotations, plan, seen, ...limits }),
+        },
+  );
   const inParts = checks[0]?.verdict as Verdict;
-  return { whole, inParts, seen: exact.seen, parts: long.parts.length, history: read.history };
+  return {
+    whole,
+    inParts,
+    seen: exact.seen,
+    isolated: exact.isolated,
+    parts: long.parts.length,
+    history: read.history,
+  };
 }
 
 test('registers get the same verdict in parts as in one piece, and other models get no false violation', async () => {
@@ -159,6 +177,63 @@ test('a part that merely had no read does not hide a later answer that cannot be
   expect(parts).toBeGreaterThan(2);
   expect(inParts).toMatchObject({ valid: 'unknown', reasonKind: 'malformed operation', isSuspicious: true });
 });
+
+test('a violation does not hide that the check of another part has failed', async () => {
+  const events = serially(Array.from({ length: 40 }, (_, i) => ['n1', 'r', `x${i}`, [i]] as const));
+  const { inParts } = await bothWays(
+    events,
+    listAppend,
+    'serializable',
+    { operations: 10, overlap: 1 },
+    { failingPart: 1 },
+  );
+  expect(inParts).toMatchObject({
+    valid: false,
+    isSuspicious: true,
+    reason: expect.stringContaining('it broke'),
+  });
+});
+
+test.each([0, 5])(
+  'the writes of isolated nodes are counted exactly if parts overlap by %i',
+  async (overlap) => {
+    const nodes = ['n1', 'n1', 'n1', 'n2', 'n2', 'n3', 'n3', 'n3', 'n2', 'n2'];
+    const events = serially(
+      nodes.flatMap((node, i) =>
+        Array.from({ length: 4 }, (_, j) => [node, 'append', `x${i}-${j}`, 1] as const),
+      ),
+    );
+    const cuts = ['n1 n2', 'n2 n1', 'n3 n1', 'n3 n2'];
+    const details = {
+      fault: 'partition',
+      since: -2,
+      evidence: { outcome: 'confirmed', how: 'by a probe' },
+      cuts,
+    } as const;
+    const annotations: Annotation[] = [
+      { index: 0, time: -1, type: 'mark', name: 'fault', what: 'partition', details },
+      {
+        index: 1,
+        time: 1e9,
+        type: 'mark',
+        name: 'heal',
+        what: 'partition',
+        ends: 0,
+        details: { fault: 'partition', since: 1e9 },
+      },
+      { index: 2, time: 2e9, type: 'mark', name: 'phase', what: 'end', details: { usedOthersSince: {} } },
+    ];
+    const { isolated, parts } = await bothWays(
+      events,
+      listAppend,
+      'serializable',
+      { operations: 20, overlap },
+      { annotations },
+    );
+    expect(parts).toBeGreaterThan(1);
+    expect(isolated).toEqual({ node: 'n2', writes: 16 });
+  },
+);
 
 /** Returns the events of transactions that run one after another. Each has one step, whose result is `found`. */
 const serially = (

@@ -15,6 +15,7 @@ import type { AnyWorkload } from '../workload.ts';
 import type { CheckedPart } from './check-part.ts';
 import { withinLimit, withoutResult, type Checked } from './checked.ts';
 import type { EndState } from './end-state.ts';
+import { mostIsolatedWrites } from './health.ts';
 import { meaningsIn } from './judge-errors.ts';
 import { readHistory, withUsageErrors, type HistorySource } from './read-history.ts';
 import { hasOwnWorkload } from './result-of.ts';
@@ -101,13 +102,20 @@ export interface CheckedParts {
  * @param checkPart checks one part, given the required events that the earlier parts have shown
  */
 export async function checkInParts(
-  { parts, overlap, keys, concurrency }: LongHistory,
+  { parts, length, keys, concurrency }: LongHistory,
   checkers: readonly string[],
   checkPart: (part: Part, seen: SeenEvents) => Promise<WorkerReply<CheckedPart>>,
 ): Promise<CheckedParts> {
   const checks = checkers.map((): Checked[] => []);
   const endStates: EndState[] = [];
   const isolated = new Map<string, number>();
+  /** One bit for each operation. Parts may overlap, and a write in two of them must count only once. */
+  const counted = new Uint8Array(Math.ceil(length / 8));
+  const isNew = (id: number): boolean => {
+    const [byte, bit] = [counted[id >>> 3] as number, 1 << (id & 7)];
+    counted[id >>> 3] = byte | bit;
+    return (byte & bit) === 0;
+  };
   let seen: SeenEvents = {};
   let violated: Part | undefined;
   for (const part of parts) {
@@ -120,15 +128,9 @@ export async function checkInParts(
     if ('failed' in reply) continue;
     ({ seen } = reply.answer);
     endStates.push(reply.answer.endState);
-    const { node, writes } = reply.answer.isolated ?? {};
-    if (node === undefined || writes === undefined) continue;
-    // A sum would count the writes in an overlap twice.
-    const before = isolated.get(node) ?? 0;
-    isolated.set(node, overlap === 0 ? before + writes : Math.max(before, writes));
+    for (const [node, ids] of reply.answer.isolated)
+      isolated.set(node, (isolated.get(node) ?? 0) + ids.filter(isNew).length);
   }
-  const [most] = [...isolated]
-    .map(([node, writes]) => ({ node, writes }))
-    .toSorted((a, b) => b.writes - a.writes);
   const sum = (count: 'keys' | 'written' | 'leftOut'): number =>
     endStates.reduce((total, one) => total + one[count], 0);
   const endState = {
@@ -140,7 +142,7 @@ export async function checkInParts(
   };
   return {
     checks: checks.map(ofWhole),
-    exact: { keys, concurrency, endState, isolated: most, seen },
+    exact: { keys, concurrency, endState, isolated: mostIsolatedWrites(isolated), seen },
     violated,
   };
 }
@@ -176,8 +178,9 @@ function merged(verdicts: readonly (Verdict & { readonly levels?: Levels })[]): 
     withValidity('unknown') ??
     (verdicts[0] as (typeof verdicts)[number]);
   const { checker, valid, disproves, extents, levels } = worst;
-  // Not even a violation may hide that another part has an answer that cannot be interpreted.
-  const { reason, reasonKind, isSuspicious } = verdicts.find((one) => one.reasonKind) ?? worst;
+  // Not even a violation may hide that another part has an answer that cannot be interpreted, or that its check failed.
+  const { reason, reasonKind, isSuspicious } =
+    verdicts.find((one) => one.reasonKind) ?? verdicts.find((one) => one.isSuspicious) ?? worst;
   const parts = Map.groupBy(
     verdicts.flatMap((verdict) => verdict.parts ?? []),
     (part) => part.checker,
