@@ -11,7 +11,7 @@ import { EarlierViolations } from './earlier-violations.ts';
 import type { Campaign } from '../campaign/campaign.ts';
 import { regressionOf } from '../../report/trend/regression.ts';
 import { signaturesOf, standingOf } from '../../record/signature.ts';
-import { isSameRun, trendLine, type Replays, type TrendLine } from '../../report/trend/trend.ts';
+import { isSameRun, knownAs, trendLine, type Replays, type TrendLine } from '../../report/trend/trend.ts';
 import { renderRun } from '../../report/report.ts';
 import { readVerdict } from '../../report/run-files.ts';
 import { divideSwarm, testOfSwarm } from '../../plan/swarm/divide.ts';
@@ -351,7 +351,10 @@ export class NightRun {
     const { record, scheduler, stopOnViolation } = this.#request;
     if (stopOnViolation || !isDivided(test) || !isOpenEnded(test.options) || this.#stop.aborted) return;
     const lines = record.read().filter((line) => line.night === record.plan.night && line.test === test.test);
-    const seen = new Set(lines.flatMap(({ signatures = [] }) => signatures));
+    // A known problem must not hide a different bug that has the same signature.
+    const seen = new Set(
+      lines.flatMap((line) => line.signatures?.filter((one) => !knownAs(line, one)) ?? []),
+    );
     const [news, known]: [SeedTrial[], SeedTrial[]] = [[], []];
     let counts = NO_COUNTS;
     {
@@ -359,10 +362,9 @@ export class NightRun {
       for await (const tried of triedTests(test, seed, { threads: this.#threads, searchWorker, after: [] })) {
         counts = withTrial(counts, tried);
         if (tried.isKnown) known.push(tried);
-        if (hasNewViolation(tried) && tried.signatures.some((signature) => !seen.has(signature))) {
-          news.push(tried);
-          for (const signature of tried.signatures) seen.add(signature);
-        }
+        const unseen = tried.unknown?.filter((signature) => !seen.has(signature)) ?? [];
+        if (unseen.length > 0) news.push(tried);
+        for (const signature of unseen) seen.add(signature);
         if (this.#stop.aborted || performance.now() + tried.tookMs > until) break;
       }
     }

@@ -2,7 +2,13 @@ import { jointVerdict, recordedOf } from '../../plan/swarm/outcome.ts';
 import type { SwarmCounts } from '../../record/plan.ts';
 import type { RunVerdict, Symptom } from '../../record/result.ts';
 import { SeedSet } from '../../report/trend/seed-set.ts';
-import { signatureOf, signaturesOf, standingOf } from '../../record/signature.ts';
+import {
+  isViolation,
+  signatureOf,
+  signaturesOf,
+  standingOf,
+  unknownSignaturesOf,
+} from '../../record/signature.ts';
 import type { Searched } from '../../report/trend/trend.ts';
 import { searchSwarm, type SearchOptions } from '../../run/search.ts';
 import { NO_COUNTS, withCounted } from '../../run/swarm-totals.ts';
@@ -18,6 +24,8 @@ export interface SeedTrial
     Pick<TrialRun, 'options' | 'verdict' | 'elections' | 'faults' | 'states'>,
     Partial<Pick<TrialRun, 'plan' | 'result' | 'hasBadNews' | 'isKnown' | 'hasReused'>> {
   readonly signatures: readonly string[];
+  /** The signatures of the violations that are not known. */
+  readonly unknown?: readonly string[];
   /** The symptoms that are known, each named by its complete signature. */
   readonly known?: readonly Symptom[];
   /** How long the test took in real time, in milliseconds. */
@@ -30,7 +38,8 @@ export function asSeedTrial(test: string, tried: TrialRun, tookMs: number): Seed
   const known = (tried.result.symptoms ?? []).flatMap(({ name, known }) =>
     known ? { name: signatureOf(plan, name), known } : [],
   );
-  return { ...tried, signatures: signaturesOf(plan, tried.result), known, tookMs };
+  const unknown = unknownSignaturesOf(plan, tried.result).filter(isViolation);
+  return { ...tried, signatures: signaturesOf(plan, tried.result), unknown, known, tookMs };
 }
 
 /** Returns the counts with one more trial added. */
