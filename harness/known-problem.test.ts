@@ -16,6 +16,9 @@ test.each([
   ['kv/*/no verdict', 'kv/set/no verdict/could not run', true],
   ['kv', 'kv/*/crash/SIGSEGV', false],
   ['kv/*/crash', 'kv/*/crash/SIGSEGV', true],
+  ['', 'progress/a quorum stalled', false],
+  ['kv/*/progress', 'kv/*/progress/a quorum stalled', true],
+  ['kv/*/no verdict', 'kv/set/no verdict/progress', true],
 ])('%s matches %s: %s', (signature, found, expected) => {
   expect(covers({ signature }, found)).toBe(expected);
 });

@@ -10,7 +10,7 @@ export interface KnownProblem {
    * The signature that Labrys prints for the problem, such as `mykv/set/set-full/lost`, or a list of signatures. In a
    * system's own list, omit the first part, which names the system. A `*` stands for any one part, and a signature that
    * is truncated at a `/` matches all that begin with it. A test without a verdict is matched only by a signature that
-   * includes the part `no verdict`, and a crash only by one that includes the part `crash`.
+   * includes the part `no verdict`. Likewise, a crash needs the part `crash`, and a lack of progress the part `progress`.
    */
   readonly signature: string | readonly string[];
   /** A sentence that says what the problem is. */
@@ -73,13 +73,12 @@ export const hasExpired = ({ until }: Pick<KnownProblem, 'until'>, time: string)
 /** Returns whether the signature of an entry matches the signature `found`. See {@link KnownProblem.signature}. */
 export function covers({ signature }: Pick<KnownEntry, 'signature'>, found: string): boolean {
   const [wanted, parts] = [partsOf(signature), found.split('/')];
-  return (
-    wanted.length <= parts.length &&
-    startAlike(wanted, parts) &&
-    // An entry that is as broad as a workload must not hide a crash, or a test without a verdict.
-    [NO_VERDICT, CRASH].every((part) => wanted.includes(part) === parts.includes(part))
-  );
+  return wanted.length <= parts.length && startAlike(wanted, parts) && classOf(wanted) === classOf(parts);
 }
+
+/** An entry that is as broad as a workload must not hide a test without a verdict, a crash or a lack of progress. */
+const classOf = (parts: readonly string[]): string | undefined =>
+  [NO_VERDICT, CRASH, PROGRESS].find((part) => parts.includes(part));
 
 /**
  * Removes the leading parts `prefix` from a signature, and returns the rest. The rest is empty if the signature matches
