@@ -43,7 +43,7 @@ const isOfAnyWorkload = (symptom: string): boolean =>
  */
 export function prefixOf(plan: Plan): string {
   const options = argumentsOf(plan.night?.test ?? plan.partOf?.test ?? plan.reproduce).flatMap(
-    (word, i, words) => (words[i - 1] === '--option' ? [word] : []),
+    (word, i, words) => (words[i - 1] === '--option' ? word : (/^--option=(.*)/s.exec(word)?.[1] ?? [])),
   );
   return `${systemPartOf(plan, options)}/${workloadPartOf(plan)}`;
 }

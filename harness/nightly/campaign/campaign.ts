@@ -259,14 +259,14 @@ function changeOf(
 }
 
 /**
- * Returns whether a test's known result is news. It is if the test failed in its previous nightly run, or if it shows a
+ * Returns whether a test's known result is news. It is if the test had a violation in its previous nightly run, or if it shows a
  * known problem that none of its earlier nightly runs showed. Random tests often alternate between passing and showing
  * a known problem, which is no change.
  */
 function isNewlyKnown(nights: readonly Night[]): boolean {
   const previous = nights.at(-2)?.outcome;
   if (previous === undefined) return false;
-  if (previous !== 'known' && previous !== 'pass') return true;
+  if (previous === 'violation') return true;
   const earlier = new Set(problemsOf(nights.slice(0, -1)).map(({ reason }) => reason));
   return problemsOf(nights.slice(-1)).some(({ reason }) => !earlier.has(reason));
 }

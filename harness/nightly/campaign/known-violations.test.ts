@@ -6,8 +6,10 @@ import type { NightPlan } from './night-plan.ts';
 import { campaignOf, type Change } from './campaign.ts';
 import { signaturesOf } from '../../record/signature.ts';
 import { noteOf } from '../reports/sentences.ts';
+import { changes } from '../overview/changes.ts';
 import { headlineOf } from '../overview/summary.ts';
-import { trendLine, type TrendLine } from '../../report/trend/trend.ts';
+import type { Symptom } from '../../record/result.ts';
+import { isPartialResult, trendLine, type TrendLine } from '../../report/trend/trend.ts';
 
 const base = trendLine(samples.staleRead().plan, samples.staleRead().result);
 const entry: KnownEntry = { signature: 'kv/set/lost', reason: 'by design', until: '2026-10-20' };
@@ -85,6 +87,7 @@ test.each<readonly [nights: string, change: Change['kind'] | undefined, state: K
   ['l', undefined, 'shown'],
   ['l l', undefined, 'shown'],
   ['l p l', undefined, 'shown'],
+  ['l c l', undefined, 'shown'],
   ['u l', 'known', 'shown'],
   // The same signature is news if it appears in circumstances that the entry does not describe.
   ['l u', 'new', 'shown'],
@@ -116,6 +119,20 @@ test('a required violation must appear in every nightly run', () => {
   expect(headlineOf(campaign('l p', required)).text).toBe('1 required violation missed');
 });
 
+test('a problem with several signatures is neither fixed nor missed while it shows one of them', () => {
+  const both = [entry, { ...entry, signature: 'kv/set/unexpected' }];
+  const { known, states } = campaign('l Nnnnnnnnnnn n', both);
+  expect(known.map(({ state }) => state)).toEqual(['not run', 'shown']);
+  expect(states.map(({ kind }) => kind)).toEqual(['again']);
+  const required = both.map((one) => ({ ...one, required: true }));
+  expect(campaign('n', required).known.map(({ state }) => state)).toEqual(['not run', 'shown']);
+  expect(campaign('n', [{ ...entry, required: true }, ...both.slice(1)]).known[0]?.state).toBe('missed');
+});
+
+test('the overview does not list the absence of a known violation as a change', () => {
+  expect(changes(campaign('l p p'), new Set())).toBe('');
+});
+
 test('a signature does not depend on the seed, and tells violations with faults from those without', () => {
   const { plan, result } = samples.staleRead();
   const [signature = ''] = signaturesOf(plan, result);
@@ -123,6 +140,23 @@ test('a signature does not depend on the seed, and tells violations with faults 
   expect(signaturesOf({ ...plan, seed: 1 }, result)).toEqual([signature]);
   expect(signaturesOf({ ...plan, faults: [] }, result)[0]).toContain('/register without faults/');
   expect(signaturesOf(plan, samples.pass().result)).toEqual([]);
+});
+
+test('a signature has the options of a nightly test, however they are written', () => {
+  const { plan, result } = samples.staleRead();
+  for (const test of ['toykv --option wait=0', 'toykv --option=wait=0'])
+    expect(signaturesOf({ ...plan, night: { name: '', test } }, result)[0]).toMatch(/^toykv wait=0\//);
+});
+
+test('a test of a swarm with a known violation and other bad news does not count on its own', () => {
+  const { plan, result } = samples.staleRead();
+  const part = { ...plan, partOf: { test: 'toykv', seed: 1 } };
+  const known = {
+    name: 'linearizable/stale read',
+    known: { reason: 'by design', source: 'system' },
+  } as const;
+  const isPartial = (...symptoms: Symptom[]): boolean => isPartialResult(part, { ...result, symptoms });
+  expect([isPartial(known), isPartial(known, { name: 'no verdict/recovery' })]).toEqual([false, true]);
 });
 
 test('a required entry is not satisfied by another known problem with the same signature', () => {

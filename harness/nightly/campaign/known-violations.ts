@@ -52,12 +52,18 @@ export function knownStatus(
 ): KnownStatus[] {
   const tonight = new Set(lines.flatMap((line) => (line.night === night ? [line.test] : [])));
   const current = tonight.union(new Set(tests.map(({ test }) => test)));
+  // A problem with several signatures has an entry for each, and any of them satisfies `required`.
+  const isShown = (entry: KnownEntry): boolean =>
+    lines.some((line) => line.night === night && shows(line, entry));
+  const problems = new Set(
+    known.filter((entry) => entry.required && isShown(entry)).map(({ reason }) => reason),
+  );
   return known.map((entry): KnownStatus => {
     const shown = lines.filter((line) => shows(line, entry));
-    if (shown.some((line) => line.night === night))
-      return { entry, state: hasExpired(entry, night) ? 'expired' : 'shown' };
+    if (isShown(entry)) return { entry, state: hasExpired(entry, night) ? 'expired' : 'shown' };
     // One shard cannot tell that a violation was missed or fixed, because the test that shows it may belong to another.
-    if (entry.required && shard === undefined) return { entry, state: 'missed' };
+    if (entry.required && shard === undefined && !problems.has(entry.reason))
+      return { entry, state: 'missed' };
     if (
       !isViolation(entry.signature) ||
       !shown.some(({ test, bug }) => bug === undefined && tonight.has(test))

@@ -281,6 +281,24 @@ test.each([
   expect(regression && rangeOf(regression)).toBe(range);
 });
 
+test.each([
+  ['has another signature', 'B4', undefined, '2222222..3333333'],
+  ['does not match it', 'A4', ['slow disks'], '2222222..3333333'],
+  ['is that problem, which is no longer listed', 'A4', undefined, '0000000..1111111'],
+])(
+  'the commits in question for a violation that follows a known problem and %s',
+  (_, run, unmatchedProblems, range) => {
+    const known = { reason: 'slow disks', source: 'system' } as const;
+    const lines = linesOf(['p1', 'A2', 'A3', run]).map((line, i): TrendLine =>
+      i < 3
+        ? { ...line, symptoms: line.signatures?.map((name) => ({ name, known })) }
+        : { ...line, unmatchedProblems },
+    );
+    const regression = regressionOf(lines, lines.at(-1) as TrendLine);
+    expect(regression && rangeOf(regression)).toBe(range);
+  },
+);
+
 test('only hashes from the trend become arguments of git', () => {
   const range = (commit: string) =>
     rangeOf({ passed: { ...base, commit }, failed: { ...base, commit: 'bbbbbbb' } });

@@ -13,7 +13,8 @@ export function changes(campaign: Campaign, folders: ReadonlySet<string>): Html 
   const { tests, nights, known } = campaign;
   const changed = tests.filter(({ change }) => change !== undefined);
   const previous = nights.at(-2);
-  const notes = known.flatMap((status) => noteOf(status) ?? []);
+  // A rare known problem is absent from most nights, which is no change.
+  const notes = known.filter(({ state }) => state !== 'absent').flatMap((status) => noteOf(status) ?? []);
   if (changed.length + notes.length === 0) return '';
   return html`<section class="card" id="changed">
     <h2>${previous === undefined ? 'Unexpected results' : html`Changes since ${nightLabel(previous)}`}</h2>

@@ -1,13 +1,13 @@
 import { formatName } from '../format.ts';
 import { signatureStates } from './signature-states.ts';
-import { isNight, nightLabel, type TrendLine } from './trend.ts';
+import { isNight, nightLabel, verdictBefore, type TrendLine } from './trend.ts';
 import { withSeed } from '../../support/shell-words.ts';
 
 /** The two runs between which a violation was introduced. */
 export interface Regression {
   /**
    * The last run that passed before this violation appeared or reappeared. A pass is ignored if the same test showed
-   * any violation on the same night.
+   * any violation on the same night. See {@link verdictBefore} for runs with known problems.
    */
   readonly passed: TrendLine;
   /** The first run after `passed` that showed the violation. */
@@ -26,17 +26,17 @@ export function regressionOf(lines: readonly TrendLine[], line: TrendLine): Regr
   const runs = [...(index < 0 ? ofTest : ofTest.slice(0, index)), line];
   // Group the runs by night. A run that was not started by `labrys nightly` forms a group of its own.
   const nightOf = ({ night, run }: TrendLine): string => (isNight(night) ? night : run);
-  const bad = new Set(runs.filter(({ verdict }) => verdict === 'violation').map(nightOf));
+  const bad = new Set(runs.filter((run) => verdictBefore(line, run) === 'violation').map(nightOf));
   // Look for a passing run only in the time before the violation first appeared, or reappeared after a fix. Any later
   // pass was just luck, because the bug was still there.
   const firsts = signatureStates(runs, [...new Set(runs.map(nightOf))]).flatMap(({ signature, first }) =>
     isNight(line.night) && line.signatures?.includes(signature) ? [runs.indexOf(first)] : [],
   );
   const before = firsts.length === 0 ? runs : runs.slice(0, Math.max(...firsts));
-  const passed = before.findLast((run) => run.verdict === 'pass' && !bad.has(nightOf(run)));
+  const passed = before.findLast((run) => verdictBefore(line, run) === 'pass' && !bad.has(nightOf(run)));
   if (passed === undefined || line.verdict !== 'violation') return undefined;
   const failed = runs
-    .slice(runs.indexOf(passed))
+    .slice(runs.indexOf(passed) + 1)
     .find(
       (run) => run.verdict === 'violation' && line.signatures?.every((one) => run.signatures?.includes(one)),
     );

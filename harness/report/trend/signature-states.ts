@@ -82,6 +82,7 @@ function follow(
 ): SignatureState | undefined {
   const open = new Map<string, Tally>();
   let state: Omit<SignatureState, 'signature' | 'open' | 'runs'> | undefined;
+  let lastShown = -1;
   const used: TrendLine[] = [];
   /** Returns the counts of the tests that have shown the same bug as the last run with the violation. */
   const absences = (): Absence[] =>
@@ -119,9 +120,12 @@ function follow(
       signature,
     );
     if (line !== undefined) {
+      lastShown = index;
       const isNew = state === undefined || (knownAs(state.last, signature) && !knownAs(line, signature));
       const kind = state?.kind === 'fixed' ? 'returned' : isNew ? 'new' : 'again';
-      const first = state === undefined || kind === 'returned' ? line : state.first;
+      // A violation that a listed problem does not match is another bug, which has no past yet.
+      const isOther = isNew && state !== undefined && !showsAgain(state.last, signature, line);
+      const first = state === undefined || kind === 'returned' || isOther ? line : state.first;
       state = { kind, first, nights: kind === 'again' ? (state?.nights ?? 0) + 1 : 1, line, last: line };
     } else if (
       state !== undefined &&
@@ -132,7 +136,12 @@ function follow(
       open.clear();
     }
   }
-  if (state === undefined || knownAs(state.last, signature)?.source === 'system') return undefined;
+  const known = state && knownAs(state.last, signature);
+  if (state === undefined || known?.source === 'system') return undefined;
+  // A known problem may have several signatures, and it is followed only through those that it showed last.
+  const later = known ? nights.slice(lastShown + 1).flatMap((night) => [...night.values()].flat()) : [];
+  if (later.some(({ symptoms }) => symptoms?.some((one) => one.known?.reason === known?.reason)))
+    return undefined;
   return { signature, ...state, open: absences(), runs: used };
 }
 

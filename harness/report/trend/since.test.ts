@@ -41,3 +41,9 @@ test.each([
 ])('after %j, the days and versions named are %j', (days, facts) => {
   expect(sinceWhen(runs(...days))?.match(/\d[\d.-]*\d/g)).toEqual(facts);
 });
+
+test('a new violation does not date from the known problems before it', () => {
+  const symptoms = [{ name: 'lost', known: { reason: 'by design', source: 'system' } }] as const;
+  const lines = runs('p', 'v', 'v').map((line, i) => (i === 1 ? { ...line, symptoms } : line));
+  expect(sinceWhen(lines)).toBe('Passed until 2026-12-02, and has failed since 2026-12-03.');
+});

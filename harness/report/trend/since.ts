@@ -1,4 +1,4 @@
-import { nightLabel, type TrendLine } from './trend.ts';
+import { nightLabel, verdictBefore, type TrendLine } from './trend.ts';
 
 /**
  * Describes when a test's result last changed, as in `Passed until 7.0.15 (2026-12-20), and has failed since 7.2.4
@@ -9,9 +9,9 @@ import { nightLabel, type TrendLine } from './trend.ts';
  * is for the run to describe.
  */
 export function sinceWhen(lines: readonly TrendLine[]): string | undefined {
-  const decided = lines.filter(({ verdict }) => verdict === 'pass' || verdict === 'violation');
-  const last = decided.at(-1);
-  if (last === undefined || last !== lines.at(-1)) return undefined;
+  const last = lines.at(-1);
+  if (last === undefined || !isDecided(last)) return undefined;
+  const decided = lines.map((line) => ({ ...line, verdict: verdictBefore(last, line) })).filter(isDecided);
   const changed = decided.findLastIndex(({ verdict }) => verdict !== last.verdict);
   const [before, first] = [decided[changed], decided[changed + 1]];
   if (before === undefined || first === undefined) return undefined;
@@ -26,3 +26,5 @@ export function sinceWhen(lines: readonly TrendLine[]): string | undefined {
     ? `Passed until ${name(before)}, and has failed since ${name(first)}.`
     : `Failed until ${name(before)}, and has passed since ${name(first)}.`;
 }
+
+const isDecided = ({ verdict }: TrendLine): boolean => verdict === 'pass' || verdict === 'violation';

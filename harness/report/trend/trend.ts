@@ -227,15 +227,21 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
 }
 
 /**
- * Returns true if a run found no violation or known problem, and is only one of the tests in a swarm on real nodes.
+ * Returns true if a run is only one of the tests in a swarm on real nodes, and counts neither as a violation nor as known.
  * Such a run does not determine the swarm's verdict, so it is added to `trend.jsonl` only if it is chosen to represent the
  * whole swarm.
  */
 export const isPartialResult = (plan: Plan, result: Result): boolean =>
   plan.partOf !== undefined &&
   plan.swarm === undefined &&
-  result.verdict !== 'violation' &&
-  standingOf(result) !== 'known';
+  !['violation', 'known'].includes(standingOf(result));
+
+/**
+ * Returns the verdict of an earlier run, for finding out when the result of `line` began. A run with nothing but known
+ * problems counts as a pass, unless `line` is such a run too.
+ */
+export const verdictBefore = (line: TrendLine, run: TrendLine): RunVerdict =>
+  standingOf(run) === 'known' && standingOf(line) !== 'known' ? 'pass' : run.verdict;
 
 /** Returns the known problem that a run's violation with this signature matches in all of its occurrences, if any. */
 export function knownAs({ symptoms = [] }: TrendLine, signature: string): Symptom['known'] {
