@@ -13,6 +13,8 @@ const MAX_LINE_LENGTH = 2000;
 export interface QuotedReport extends CrashReport {
   /** The beginning of the report as the node printed it. */
   readonly lines: readonly string[];
+  /** If the report has announced an abort, the time at which it was read, in nanoseconds. */
+  readonly announcedAt?: number;
 }
 
 /** The latest lines of one stream, and the times at which they were read. */
@@ -56,8 +58,8 @@ class Stream {
 export class CrashOutput {
   readonly #node: Node;
   #streams = [new Stream(), new Stream()] as const;
-  /** The latest report that is not certain but announces an abort, and the time at which it was found. */
-  #aborting: { readonly report: QuotedReport; readonly at: number } | undefined;
+  /** The latest report that is not certain but announces an abort. */
+  #aborting: QuotedReport | undefined;
 
   constructor(node: Node) {
     this.#node = node;
@@ -74,7 +76,11 @@ export class CrashOutput {
       const end = isComplete ? stream.lines.length : stream.before(now - COMPLETE_NS);
       const found = stream.reports(stream.searched, end);
       const report = found.findLast(({ isCertain, aborts }) => aborts && !isCertain);
-      if (report) this.#aborting = { report, at: now };
+      if (report)
+        this.#aborting = {
+          ...report,
+          announcedAt: stream.reads.find(({ end }) => end > report.at)?.at ?? now,
+        };
       stream.searched = Math.max(stream.searched, end);
       stream.drop(stream.before(now - RECENT_NS));
       return found.filter(({ isCertain }) => isCertain);
@@ -106,9 +112,9 @@ export class CrashOutput {
 
   /** Returns the report that explains an abort, if {@link whileRunning} has recently passed over one, and forgets it. */
   takeAnnouncement(now: number): QuotedReport | undefined {
-    const { report, at = -Infinity } = this.#aborting ?? {};
+    const report = this.#aborting;
     this.#aborting = undefined;
-    return now - at <= ABORTING_NS ? report : undefined;
+    return now - (report?.announcedAt ?? -Infinity) <= ABORTING_NS ? report : undefined;
   }
 
   #read(now: number): void {

@@ -129,6 +129,24 @@ test.each([
   },
 );
 
+test.each([
+  [8, 'stop'],
+  [2, 'memory allocation of … bytes failed'],
+])(
+  'if a fault excuses a node for %i s, an abort that is announced after 5 s and takes 17 s is a %s',
+  async (seconds, expected) => {
+    const { exits, process, end, faults, time, outcome } = watched();
+    Object.assign(faults, { excuses: [DISK], untilNs: seconds * 1e9 });
+    const found = await outcome(async () => {
+      await time.sleep(5000);
+      process.stderr = 'memory allocation of 8 bytes failed\n';
+      for (let i = 0; i < 17; i++) await exits.detect().then(() => time.sleep(1000));
+      end('SIGABRT');
+    });
+    expect(found).toEqual([expected]);
+  },
+);
+
 test('a report that has explained the abort of a child does not explain a later abort of the node', async () => {
   const dumps: SignaledProcess[] = [];
   const signaled = { whyNoDump: '', take: async () => dumps.splice(0) };

@@ -409,7 +409,10 @@ export class NodeExits implements Disposable {
     return {
       ...cause,
       node: node.name,
-      time: Math.max(0, Math.min(exit?.seenAt ?? now, Math.round(now - dumpAgeNs))),
+      time: Math.max(
+        0,
+        Math.min(report?.announcedAt ?? now, exit?.seenAt ?? now, Math.round(now - dumpAgeNs)),
+      ),
       exitStatus: exit?.status,
       signal: signaled?.signal,
       isRunning: exit === undefined,
