@@ -17,7 +17,7 @@ interface Given {
   /** The nodes that reject all membership requests. */
   readonly refusing?: readonly string[];
   /** How n1 fails on each of its next starts. Once the list is used up, it starts normally and becomes ready. */
-  readonly starts?: ('ends' | 'hangs')[];
+  readonly starts?: ('ends' | 'ends late' | 'hangs')[];
   readonly hangs?: boolean;
   /** Whether a new node asks to join, instead of being added. */
   readonly joins?: boolean;
@@ -25,6 +25,8 @@ interface Given {
   readonly addsLearner?: boolean;
   /** A member that lists n1 whatever happens. */
   readonly outdated?: string;
+  /** The members whose lists are frozen, with the nodes that they list. The test may change it. */
+  readonly frozen?: Map<string, readonly string[]>;
   readonly restartsOthers?: boolean;
   readonly membership?: Partial<Membership>;
 }
@@ -46,7 +48,8 @@ function cluster(given: Given = {}) {
       if (!down.has(name)) return;
       const start = starts.shift();
       did.push(`start ${name}`);
-      isHanging = start === 'hangs';
+      isHanging = start === 'hangs' || start === 'ends late';
+      if (start === 'ends late') time.after(500, () => down.add(name));
       if (start !== 'ends') down.delete(name);
     },
     lastLines: () => [],
@@ -67,6 +70,8 @@ function cluster(given: Given = {}) {
     membership: {
       list: async (at) => {
         ask(at);
+        const frozen = given.frozen?.get(at.name);
+        if (frozen) return frozen.map((node) => ({ node, id: node, role: 'voter' }));
         const others = ['n2', 'n3'].map((node) => ({ node, id: node, role: 'voter' as const }));
         // A removed node still believes that it is a voter.
         const own = role ?? (at.name === 'n1' || at.name === given.outdated ? 'voter' : undefined);
@@ -137,6 +142,12 @@ test.each<readonly [string, Given, MemberRole, readonly string[]]>([
     ['kill n1', 'add n1 as learner', 'start n1', 'join n1 as voter'],
   ],
   [
+    'if it exits after it has joined, it is restarted with its data',
+    { joins: true, starts: ['ends late'] },
+    'voter',
+    ['kill n1', 'wipe n1', 'start n1', 'join n1 as voter', 'start n1'],
+  ],
+  [
     'such a node is removed before it is wiped',
     { joins: true, role: 'learner', dead: ['n1'] },
     'voter',
@@ -153,7 +164,8 @@ test.each<Given>([
   { role: 'voter', hangs: true },
   { joins: true, outdated: 'n3' },
 ])('a node that a member still lists as a voter is not erased: %j', async (given) => {
-  const { did, join } = cluster(given);
+  const { time, did, nodes, members, join } = cluster(given);
+  if (given.joins) await time.run(() => members.remove(nodes[0], nodes[1]));
   await expect(join('voter')).rejects.toThrow(/did not become ready|n1 was still listed/);
   expect(did.filter((what) => /^(add|wipe)/.test(what))).toEqual([]);
 });
@@ -167,6 +179,35 @@ test.each<readonly [Partial<Membership>, readonly string[]]>([
   await join('learner');
   await join('voter');
   expect(changes).toEqual(expected);
+});
+
+test('a new voter is not added again because one member lags', async () => {
+  const { did, changes, join } = cluster({ frozen: new Map([['n2', ['n2', 'n3']]]) });
+  await join('voter');
+  expect([did, changes]).toEqual([added('voter'), ['n3 lists n1 as a voter']]);
+});
+
+test.each([[[]], [['n2', 'n3']]])(
+  'a node whose removal was refused is not erased because one member lists %j',
+  async (listed) => {
+    const { time, did, nodes, members, join } = cluster({
+      role: 'voter',
+      frozen: new Map([['n2', listed]]),
+      membership: { remove: refused },
+    });
+    await time.run(() => members.remove(nodes[0], nodes[2]).catch(() => {}));
+    await join('voter');
+    await time.run(() => members.restore(() => {}));
+    expect(did).toEqual([]);
+  },
+);
+
+test('a member that still shows an earlier removal does not confirm one that was refused', async () => {
+  const frozen = new Map([['n3', ['n2', 'n3']]]);
+  const { time, changes, nodes, members, join } = cluster({ frozen, membership: { remove: refused } });
+  await join('voter');
+  await time.run(() => members.remove(nodes[0], nodes[1]).catch(() => members.list(nodes[2])));
+  expect(changes).toEqual(['n2 lists n1 as a voter']);
 });
 
 test('a node that vanishes after it has rejoined is reported, and not replaced', async () => {
@@ -265,6 +306,11 @@ test.each<readonly [Given, string | undefined, number]>([
   [{ refusing: ['n2'] }, 'n3 does not list n1 as a voter, although nobody asked to remove it', 30],
   [{ role: 'learner' }, 'n1 does not list n1 as a voter, although nobody asked to remove it', 30],
   [{ refusing: ['n1', 'n2', 'n3'] }, undefined, 0],
+  [
+    { role: 'voter', frozen: new Map([['n3', ['n3', 'n2', 'n1', 'n4']]]) },
+    'n1 lists the voters n1 (ID n1), n2 (ID n2), n3 (ID n3), but n3 lists n1 (ID n1), n2 (ID n2), n3 (ID n3), n4 (ID n4)',
+    30,
+  ],
 ])('the lists of all nodes that respond are compared: %j', async (given, expected, seconds) => {
   const { time, nodes, readiness } = cluster(given);
   expect(await time.run(async () => membersOf(readiness, nodes)?.disagreement(true))).toBe(expected);

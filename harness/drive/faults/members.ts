@@ -27,8 +27,8 @@ export interface RunMembers extends Members {
   /** Makes those nodes voters again, in case a request has taken effect late. The other nodes must be running. */
   restore(note: FaultContext['note']): Promise<void>;
   /**
-   * Returns a clause about a node that does not list every node as a voter, or undefined if there is none. Nodes that do not
-   * respond are ignored. If `waits` is true, the nodes get some time to agree.
+   * Returns a clause about a node that does not list every node as a voter, or whose voters differ from those of
+   * another node. Returns undefined if there is none. Nodes that do not respond are ignored. If `waits` is true, the nodes get some time to agree.
    */
   disagreement(waits: boolean): Promise<string | undefined>;
   /** Returns whether a request may have taken a node's vote, so that the node need not become ready after a restart. */
@@ -95,10 +95,16 @@ export function membersOf(
   /** The requested changes that no list has confirmed yet. A role of undefined stands for a removal. */
   const unconfirmed = new Map<Node, MemberRole | undefined>();
 
+  /** For each node that has been added again, the members that have listed it since. */
+  const witnesses = new Map<Node, Set<Node>>();
+
   const confirmChanges = (at: Node, listed: readonly ClusterMember[]): void => {
     if (!mayVote(at) || roleIn(listed, at) !== 'voter') return;
+    for (const [node, some] of witnesses) if (roleIn(listed, node) !== undefined) some.add(at);
     for (const [node, role] of unconfirmed) {
       if (node === at || roleIn(listed, node) !== role) continue;
+      // A member that lags may still be showing the node's previous removal.
+      if (role === undefined && mayVote(node) && witnesses.get(node)?.has(at) === false) continue;
       unconfirmed.delete(node);
       if (role === undefined) standings.set(node, 'removed');
       const what = role ? `lists ${node.name} as a ${role}` : `no longer lists ${node.name}`;
@@ -126,6 +132,7 @@ export function membersOf(
     const isStuck = unanswered >= STUCK.requests;
     const end = time.now() + (isStuck ? STUCK.timeoutMs : joinTimeoutMs) * 1e6;
     for (; ; await time.sleep(retryMs)) {
+      interrupted.throwIfAborted();
       let lastError: unknown = new Error('none of them is running');
       for (const at of some) {
         interrupted.throwIfAborted();
@@ -170,6 +177,14 @@ export function membersOf(
       throw new Error(`${node.name} was still listed`);
     });
 
+  /** Restarts a node once with its data if it exits after it has joined, because even its removal may need its vote. */
+  const untilReadyAsVoter = (node: Node): Promise<void> =>
+    untilReady(readiness, node, interrupted).catch(async (error: unknown) => {
+      if (interrupted.aborted || (await node.state()) !== 'dead') throw error;
+      await node.start();
+      await untilReady(readiness, node, interrupted);
+    });
+
   /**
    * Adds a node to the cluster and starts it. This is retried if the new node's process exits, which happens if it
    * cannot reach a member or if another node has joined in the meantime.
@@ -185,23 +200,26 @@ export function membersOf(
       if (askToJoin) await ensureRemoved(joining);
       standings.set(node, 'joining');
       unconfirmed.delete(node);
+      witnesses.set(node, new Set());
       await (add
         ? viaAnother(joining, `add ${node.name}`, (at) => request((context) => add(node, at, context, as)))
         : wipe(node));
       if (!erasesItself) events?.onErased(node.name);
       if (!askToJoin) accepted(joining);
       await node.start();
-      if (askToJoin)
-        await viaAnother(joining, `let ${node.name} join`, async (at) => {
-          if ((await node.state()) === 'dead') return;
+      const hasAsked =
+        askToJoin &&
+        (await viaAnother(joining, `let ${node.name} join`, async (at) => {
+          if ((await node.state()) === 'dead') return false;
           // An earlier request may have succeeded without a response.
           if (![as, 'voter'].includes(roleIn(await list(at), node) ?? ''))
             await request((context) => askToJoin(node, at, context, as));
           accepted(joining);
-        });
+          return true;
+        }));
       if (as === 'learner') return;
       try {
-        return await untilReady(readiness, node, interrupted);
+        return await (hasAsked ? untilReadyAsVoter(node) : untilReady(readiness, node, interrupted));
       } catch (error) {
         if (time.now() >= end || interrupted.aborted || (await node.state()) !== 'dead') throw error;
       }
@@ -216,8 +234,25 @@ export function membersOf(
       // other voter that could be queried instead.
       if (at === node && listed.some((one) => one.role === 'voter' && one.node !== node.name))
         throw new Error(`${node.name} is the only node that responds`);
+      if (!erasesItself && at !== node && roleIn(listed, at) === undefined)
+        throw new Error(`${at.name} does not list itself`);
       return listed.find((one) => one.node === node.name);
     });
+
+  /**
+   * Returns a node's role for a decision that may erase it. If the first member does not list the node but another one
+   * does, one of them lags. They get some time to agree, after which the node counts as listed.
+   */
+  const roleOnAny = async (node: Node, first?: Node): Promise<MemberRole | undefined> => {
+    for (const end = time.now() + listedTimeoutMs * 1e6; ; await time.sleep(retryMs)) {
+      const member = await memberOn(node, first);
+      const isRemovalAccepted = standingOf(node) === 'removed' && !doubted.has(node);
+      if (member !== undefined || erasesItself || isRemovalAccepted) return member?.role;
+      const lists = await Promise.all(othersFor({ node }).map((at) => list(at).catch(() => [])));
+      const role = roleIn(lists.flat(), node);
+      if (role === undefined || time.now() >= end) return role;
+    }
+  };
 
   /** Sends the requests that give a node its role, unless it has that role and is ready. */
   const change = async (joining: Joining): Promise<void> => {
@@ -239,7 +274,7 @@ export function membersOf(
 
   /** Returns whether a node is still a voter. If so, it must become ready with the data that it has. */
   const staysVoter = async ({ node, first }: Joining): Promise<boolean> => {
-    const isListed = async (): Promise<boolean> => (await memberOn(node, first))?.role === 'voter';
+    const isListed = async (): Promise<boolean> => (await roleOnAny(node, first)) === 'voter';
     if (!(await isListed())) return false;
     await node.start();
     try {
@@ -260,14 +295,15 @@ export function membersOf(
     else await change(joining);
     const end = time.now() + joinTimeoutMs * 1e6;
     for (let listedAt = time.now(); ; await time.sleep(retryMs / 4, interrupted)) {
-      const role = (await memberOn(node, first))?.role;
+      const isOverdue = time.now() >= listedAt + listedTimeoutMs * 1e6;
+      const role = isOverdue ? await roleOnAny(node, first) : (await memberOn(node, first))?.role;
       if (role === as) return void standings.set(node, as);
       if (time.now() >= end)
         throw new Error(
           `${node.name} was added, but was not listed as a ${as} within ${joinTimeoutMs / 1000} s`,
         );
       // An earlier request to remove the node may have arrived late.
-      const isLost = role === undefined && time.now() >= listedAt + listedTimeoutMs * 1e6;
+      const isLost = role === undefined && isOverdue;
       if (isLost) await addAndStart(joining);
       if (isLost || role !== undefined) listedAt = time.now();
     }
@@ -290,12 +326,28 @@ export function membersOf(
     return joined;
   };
 
-  const disagreementAt = async (at: Node): Promise<string | undefined> => {
-    const listed = await list(at).catch(() => undefined);
-    const missing = listed && nodes.find((node) => roleIn(listed, node) !== 'voter');
-    if (missing === undefined) return undefined;
-    const although = standings.has(missing) ? 'it was added again' : 'nobody asked to remove it';
-    return `${at.name} does not list ${missing.name} as a voter, although ${although}`;
+  const findDisagreement = async (): Promise<string | undefined> => {
+    const lists = await Promise.all(
+      nodes.map((at) =>
+        list(at).then(
+          (listed) => [{ at, listed }],
+          () => [],
+        ),
+      ),
+    );
+    for (const { at, listed } of lists.flat()) {
+      const missing = nodes.find((node) => roleIn(listed, node) !== 'voter');
+      if (missing === undefined) continue;
+      const although = standings.has(missing) ? 'it was added again' : 'nobody asked to remove it';
+      return `${at.name} does not list ${missing.name} as a voter, although ${although}`;
+    }
+    const [one, ...others] = lists
+      .flat()
+      .map(({ at, listed }) => ({ name: at.name, voters: votersIn(listed) }));
+    const other = others.find(({ voters }) => voters !== one?.voters);
+    return (
+      one && other && `${one.name} lists the voters ${one.voters}, but ${other.name} lists ${other.voters}`
+    );
   };
 
   return {
@@ -318,7 +370,7 @@ export function membersOf(
     mayLackVote: (node) => !erasesItself && standingOf(node) !== 'voter',
     async restore(note) {
       for (const node of nodes.filter((one) => standings.has(one) && !hasRejoined(one))) {
-        if ((await memberOn(node))?.role === 'voter') {
+        if ((await roleOnAny(node)) === 'voter') {
           standings.set(node, 'voter');
           continue;
         }
@@ -328,7 +380,7 @@ export function membersOf(
     },
     async disagreement(waits) {
       for (const end = time.now() + (waits ? agreeTimeoutMs * 1e6 : 0); ; await time.sleep(retryMs)) {
-        const found = (await Promise.all(nodes.map(disagreementAt))).find((one) => one !== undefined);
+        const found = await findDisagreement();
         if (interrupted.aborted) return undefined;
         if (found === undefined || time.now() >= end) return found;
       }
@@ -338,6 +390,12 @@ export function membersOf(
 
 const roleIn = (listed: readonly ClusterMember[], { name }: Node): MemberRole | undefined =>
   listed.find(({ node }) => node === name)?.role;
+
+const votersIn = (listed: readonly ClusterMember[]): string =>
+  listed
+    .flatMap(({ node, id, role }) => (role === 'voter' ? `${node} (ID ${id})` : []))
+    .toSorted()
+    .join(', ');
 
 const wipe = (node: Node): Promise<void> =>
   node.wipe?.() ??
