@@ -147,6 +147,24 @@ test.each([
   },
 );
 
+test('the exit of a wrapper is part of the slow abort of its child', async () => {
+  const dumps: SignaledProcess[] = [];
+  const { exits, process, end, faults, time, outcome } = watched(
+    {},
+    { signaled: { whyNoDump: '', take: async () => dumps.splice(0) } },
+  );
+  Object.assign(faults, { excuses: [DISK], untilNs: 5e9 });
+  const found = await outcome(async () => {
+    process.stderr = 'memory allocation of 8 bytes failed\n';
+    for (let i = 0; i < 33; i++) {
+      if (i === 29) dumps.push({ signal: 'SIGABRT', stack: undefined, dumpedAt: performance.now() });
+      await exits.detect().then(() => time.sleep(1000));
+    }
+    end(134);
+  });
+  expect(found).toEqual(['stop']);
+});
+
 test('a report that has explained the abort of a child does not explain a later abort of the node', async () => {
   const dumps: SignaledProcess[] = [];
   const signaled = { whyNoDump: '', take: async () => dumps.splice(0) };

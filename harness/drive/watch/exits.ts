@@ -37,6 +37,8 @@ export interface Crash extends ProcessFailure {
   readonly node: string;
   /** The time by which the failure is known to have happened, in nanoseconds since the run began. */
   readonly time: number;
+  /** The same, but without regard to a report that has announced the failure. */
+  readonly endedAt: number;
   readonly lastLines: readonly string[];
   /** True if the node kept running, because only a thread or a child process failed, or a sanitizer objected. */
   readonly isRunning: boolean;
@@ -406,13 +408,12 @@ export class NodeExits implements Disposable {
     // Reading a core dump takes seconds, and a disk fault can hide one until it is healed.
     const now = this.#request.time.now();
     const dumpAgeNs = signaled?.dumpedAt === undefined ? 0 : 1e6 * (performance.now() - signaled.dumpedAt);
+    const endedAt = Math.max(0, Math.min(exit?.seenAt ?? now, Math.round(now - dumpAgeNs)));
     return {
       ...cause,
       node: node.name,
-      time: Math.max(
-        0,
-        Math.min(report?.announcedAt ?? now, exit?.seenAt ?? now, Math.round(now - dumpAgeNs)),
-      ),
+      time: Math.min(report?.announcedAt ?? endedAt, endedAt),
+      endedAt,
       exitStatus: exit?.status,
       signal: signaled?.signal,
       isRunning: exit === undefined,
@@ -513,7 +514,7 @@ function isAsTold({ sent }: Life, status: ExitStatus | undefined): boolean {
 
 /** Returns whether a process may still be on its way to exiting after a failure. */
 const isDying = (failure: Crash | undefined, time: Time): boolean =>
-  failure !== undefined && time.now() <= failure.time + extendedWhileBusy(DYING_NS, time);
+  failure !== undefined && time.now() <= failure.endedAt + extendedWhileBusy(DYING_NS, time);
 
 /** Returns whether a fatal signal without a report of its own is the end of a failure that has already been seen. */
 function isPartOf(
