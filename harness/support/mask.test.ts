@@ -45,6 +45,8 @@ test('a secret is masked exactly, whichever of its characters are encoded for a 
 test.for([
   ['a query', 'correct horse/battery9', 'p=correct+horse%2Fbattery9&', 'p=[masked]&'],
   ['a text that was cut off', 'wJalrXU/tnFEMI+K7MD', 'at wJalrXU%2ftnFEMI%2…', 'at [masked]…'],
+  ['a text that was cut off early', 'p@ss/w0rd!xyz', 'p%40ss%2Fw0…', '[masked]…'],
+  ['a pattern of SQL', 'ab/cd+Secret99', 'LIKE %ab%2Fcd%2BSecret99', 'LIKE %[masked]'],
   ['Base64', 'q7>>>???Q', encodeURIComponent(btoa('q7>>>???Q')), '[masked]'],
 ] as const)('a secret that is encoded for a URL is masked in %s', ([, one, text, expected]) => {
   expect(new Mask([one]).text(text)).toBe(expected);

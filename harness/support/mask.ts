@@ -46,7 +46,7 @@ interface Form {
 /** Masks a fixed set of secrets, and the password of every URL. All methods take time linear in the text. */
 export class Mask {
   readonly #forms: readonly Form[];
-  /** Matches every text that may contain something to mask. */
+  /** Matches every text that may contain something to mask, unless that is encoded for a URL. */
   readonly #suspect: RegExp;
 
   /** @param publicNames names that must stay readable, even if a secret is part of them */
@@ -65,9 +65,7 @@ export class Mask {
     const patterns = [...new Set(starts)].map((text) =>
       text.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`),
     );
-    this.#suspect = new RegExp(
-      [MAY_HAVE_URL, ...patterns, ...(patterns.length > 0 ? ['%[\\dA-Fa-f]{2}'] : [])].join('|'),
-    );
+    this.#suspect = new RegExp([MAY_HAVE_URL, ...patterns].join('|'));
   }
 
   /** Masks prose, such as an error message or a line of a log. */
@@ -87,13 +85,13 @@ export class Mask {
    * if the string is such a name. By default, sentences are masked as prose, and Labrys' own terms are kept.
    */
   json(json: string, change?: (text: string, field: string | undefined) => string): string {
-    if (!this.#suspect.test(json)) return json;
+    if (!this.#isSuspect(json)) return json;
     let field = '';
     return json.replaceAll(JSON_STRING, (whole, literal: string, colon: string | undefined, at: number) => {
       const text = literal.includes('\\') ? (JSON.parse(literal) as string) : literal.slice(1, -1);
       const within = colon === undefined ? field : undefined;
       if (colon !== undefined) field = text;
-      if (!this.#suspect.test(text)) return whole;
+      if (!this.#isSuspect(text)) return whole;
       const result = change
         ? change(text, within)
         : isTerm(text, within)
@@ -109,7 +107,7 @@ export class Mask {
    * @param preceding the text before `text`, which may end with a label
    */
   spans(text: string, isProse: boolean, preceding = ''): readonly Span[] {
-    if (!this.#suspect.test(text)) return [];
+    if (!this.#isSuspect(text)) return [];
     const spans = [...urlSpans(text), ...this.#formSpans(text, isProse, preceding)];
     // Programs differ in which characters they encode for a URL, so the text is also searched after decoding it.
     if (text.includes('%')) {
@@ -124,6 +122,12 @@ export class Mask {
       for (let i = 0; i < mask.length; i++) masks.add(index + i);
     const isMasked = ([from, to]: Span): boolean => masks.has(from) && masks.has(to - 1) && to - from < 20;
     return merged(spans.filter((span) => !isMasked(span)));
+  }
+
+  #isSuspect(text: string): boolean {
+    return (
+      this.#suspect.test(text) || (text.includes('%') && this.#suspect.test(percentDecoded(text).decoded))
+    );
   }
 
   *#formSpans(text: string, isProse: boolean, preceding: string): Generator<Span> {
@@ -200,7 +204,7 @@ function partsOf(secret: string): readonly string[] {
 }
 
 /**
- * Returns the ways in which a secret is written in JSON, in string literals, in a decoded query, in shell commands, in Base64, and
+ * Returns the ways in which a secret is written in JSON, in string literals, in URLs, in shell commands, in Base64, and
  * in a file read as Latin-1.
  */
 function spellingsOf(secret: string): readonly string[] {
@@ -218,6 +222,8 @@ function spellingsOf(secret: string): readonly string[] {
     inSingleQuotes,
     inSingleQuotes.replaceAll("'", String.raw`\'`),
     secret.replaceAll("'", String.raw`'\''`),
+    encodeURIComponent(secret.toWellFormed()),
+    String(new URLSearchParams({ p: secret })).slice(2),
     secret.replaceAll(' ', '+'),
     ...(PLAIN.test(secret) ? [] : inBase64(Buffer.from(secret))),
   ];
