@@ -1,5 +1,6 @@
 /** Runs the tests of a swarm on real nodes, side by side as far as the machine has room. */
 import { rmSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { isMaintenance } from '../fault.ts';
 import type { Test } from '../plan/command-line.ts';
 import { prepare } from '../plan/prepare.ts';
@@ -7,12 +8,14 @@ import { partOf } from '../plan/swarm/divide.ts';
 import { hasNewViolation, recordedOf } from '../plan/swarm/outcome.ts';
 import type { TestOptions } from '../plan/test-options.ts';
 import { registerRun } from '../provision/run-registry.ts';
+import { ignoringFullDisk } from '../record/full-disk.ts';
 import { replacePlan } from '../record/plan-file.ts';
 import { isViolation, standingOf, unknownSignaturesOf } from '../record/signature.ts';
 import { interrupts, type Interrupts } from '../support/interrupt.ts';
 import { displayPath } from '../support/source-location.ts';
 import { checkRun, workloadOf, type Judged } from './check-run.ts';
 import { readRecorded } from '../report/run-files.ts';
+import { isPartialResult, recordVerdict, trendLine } from '../report/trend/trend.ts';
 import { ResultFiles } from './folder-store.ts';
 import { ConcurrentTests, MOST_UNSTARTED } from './concurrent-tests.ts';
 import type { Observer, Run } from './run-test.ts';
@@ -143,8 +146,15 @@ async function runTests(
       finished.add(number, again),
     );
     await concurrent.untilRoom(undefined);
-    if (night) rmSync(part.folder, { recursive: true, force: true });
+    discard(part, night !== undefined);
   }
+}
+
+/** Keeps the first attempt at a test from counting. It is in the trend if it has shown a known violation. */
+function discard({ folder, plan, result }: FinishedPart, isRemoved: boolean): void {
+  if (!isPartialResult(plan, result))
+    ignoringFullDisk(() => recordVerdict(dirname(folder), { ...trendLine(plan, result), isRetried: true }));
+  if (isRemoved) rmSync(folder, { recursive: true, force: true });
 }
 
 /** Returns whether a test that ran to its end neither passed, nor found a new violation, nor showed only known problems. */

@@ -8,8 +8,7 @@ import { signaturesOf } from '../../record/signature.ts';
 import { noteOf } from '../reports/sentences.ts';
 import { changes } from '../overview/changes.ts';
 import { headlineOf } from '../overview/summary.ts';
-import type { Symptom } from '../../record/result.ts';
-import { isPartialResult, trendLine, type TrendLine } from '../../report/trend/trend.ts';
+import { trendLine, type TrendLine } from '../../report/trend/trend.ts';
 
 const base = trendLine(samples.staleRead().plan, samples.staleRead().result);
 const entry: KnownEntry = { signature: 'kv/set/lost', reason: 'by design', until: '2026-10-20' };
@@ -146,17 +145,6 @@ test('a signature has the options of a nightly test, however they are written', 
   const { plan, result } = samples.staleRead();
   for (const test of ['toykv --option wait=0', 'toykv --option=wait=0'])
     expect(signaturesOf({ ...plan, night: { name: '', test } }, result)[0]).toMatch(/^toykv wait=0\//);
-});
-
-test('a test of a swarm with a known violation and other bad news does not count on its own', () => {
-  const { plan, result } = samples.staleRead();
-  const part = { ...plan, partOf: { test: 'toykv', seed: 1 } };
-  const known = {
-    name: 'linearizable/stale read',
-    known: { reason: 'by design', source: 'system' },
-  } as const;
-  const isPartial = (...symptoms: Symptom[]): boolean => isPartialResult(part, { ...result, symptoms });
-  expect([isPartial(known), isPartial(known, { name: 'no verdict/recovery' })]).toEqual([false, true]);
 });
 
 test('a required entry is not satisfied by another known problem with the same signature', () => {

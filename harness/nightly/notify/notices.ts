@@ -11,7 +11,7 @@ import {
   SHRUNK,
   type Fact,
 } from '../../report/trend/regression.ts';
-import { covers } from '../../known-problem.ts';
+import { withoutPrefix } from '../../known-problem.ts';
 import { nightLabel, type TrendLine } from '../../report/trend/trend.ts';
 
 /**
@@ -195,7 +195,7 @@ export function aboutTests(
  */
 function ownersOf(found: string, { owners }: Addresses): readonly string[] {
   const [longest = '*'] = Object.keys(owners)
-    .filter((signature) => covers({ signature }, found))
+    .filter((signature) => withoutPrefix(signature, found) === '')
     .toSorted((a, b) => b.length - a.length);
   return owners[longest] ?? [];
 }

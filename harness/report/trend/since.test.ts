@@ -42,8 +42,12 @@ test.each([
   expect(sinceWhen(runs(...days))?.match(/\d[\d.-]*\d/g)).toEqual(facts);
 });
 
-test('a new violation does not date from the known problems before it', () => {
+test.each([
+  ['another violation', { verdict: 'violation', signatures: ['stale'] }, /^Passed until 2026-12-02,/],
+  ['the same violation', { verdict: 'violation', signatures: ['lost'] }, /^Passed until 2026-12-01,/],
+  ['a pass', { verdict: 'pass' }, /^Failed until 2026-12-02,/],
+] as const)('a known violation is followed by %s', (_, last, expected) => {
   const symptoms = [{ name: 'lost', known: { reason: 'by design', source: 'system' } }] as const;
-  const lines = runs('p', 'v', 'v').map((line, i) => (i === 1 ? { ...line, symptoms } : line));
-  expect(sinceWhen(lines)).toBe('Passed until 2026-12-02, and has failed since 2026-12-03.');
+  const changes = [{}, { signatures: ['lost'], symptoms }, last];
+  expect(sinceWhen(runs('p', 'v', 'v').map((line, i) => ({ ...line, ...changes[i] })))).toMatch(expected);
 });

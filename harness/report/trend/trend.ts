@@ -101,7 +101,7 @@ export const TrendLine = record({
   derivedSeed: v.optional(number),
   verdict: RunVerdict,
   sentence: string,
-  /** True if the test could not run and was then tried again, so that this run does not count toward its outcome. */
+  /** True if the test had no verdict and was then tried again, so that this run does not count toward its outcome. */
   isRetried: v.optional(flag),
   /**
    * Set if the nightly run's time budget ran out during this test, in which case the run is recorded as
@@ -227,21 +227,27 @@ export function trendLine(plan: Plan, result: Result): TrendLine {
 }
 
 /**
- * Returns true if a run is only one of the tests in a swarm on real nodes, and counts neither as a violation nor as known.
+ * Returns true if a run found no violation or known problem, and is only one of the tests in a swarm on real nodes.
  * Such a run does not determine the swarm's verdict, so it is added to `trend.jsonl` only if it is chosen to represent the
  * whole swarm.
  */
 export const isPartialResult = (plan: Plan, result: Result): boolean =>
   plan.partOf !== undefined &&
   plan.swarm === undefined &&
-  !['violation', 'known'].includes(standingOf(result));
+  result.verdict !== 'violation' &&
+  standingOf(result) !== 'known';
 
 /**
- * Returns the verdict of an earlier run, for finding out when the result of `line` began. A run with nothing but known
- * problems counts as a pass, unless `line` is such a run too.
+ * Returns the verdict of an earlier run, for finding out when the violation of `line` began. A run counts as a pass if it
+ * has only known violations, and none of them is the same bug.
  */
-export const verdictBefore = (line: TrendLine, run: TrendLine): RunVerdict =>
-  standingOf(run) === 'known' && standingOf(line) !== 'known' ? 'pass' : run.verdict;
+export function verdictBefore(line: TrendLine, run: TrendLine): RunVerdict {
+  const isAboutOthers =
+    standingOf(line) === 'violation' &&
+    standingOf(run) === 'known' &&
+    !line.signatures?.some((signature) => !knownAs(line, signature) && showsAgain(run, signature, line));
+  return isAboutOthers && run.verdict === 'violation' ? 'pass' : run.verdict;
+}
 
 /** Returns the known problem that a run's violation with this signature matches in all of its occurrences, if any. */
 export function knownAs({ symptoms = [] }: TrendLine, signature: string): Symptom['known'] {
