@@ -34,6 +34,8 @@ const commands = {
   batch: (steps) => steps.map(([command, ...args]) => commands[command](...args)),
 };
 
+// If the previous process was killed before its last sync, a power failure could still undo what this one reads.
+append('log', '');
 for (const line of read('log').split('\n').filter(Boolean)) commands.batch([JSON.parse(line)]);
 
 function append(file, text) {
