@@ -93,6 +93,13 @@ export default defineSystem({
       issue: 'findings/temporal-unsynced-commit.sh',
       when: { options: { store: ['file'] }, during: ['lost-names'] },
     },
+    {
+      signature: '*/crash',
+      reason:
+        'A restarted server answers requests before its worker service has started, and exits if that start times out.',
+      issue: 'docker/products/temporal/README.md#behavior-to-be-aware-of',
+      when: { message: ['failed to start service worker: context deadline exceeded'] },
+    },
   ],
   // The elements are spread over many sets, because a workflow accepts only 10,000 signals and every read fetches all
   // of them.
