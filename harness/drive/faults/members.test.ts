@@ -202,12 +202,22 @@ test.each([[[]], [['n2', 'n3']]])(
   },
 );
 
-test('a member that still shows an earlier removal does not confirm one that was refused', async () => {
-  const frozen = new Map([['n3', ['n2', 'n3']]]);
-  const { time, changes, nodes, members, join } = cluster({ frozen, membership: { remove: refused } });
+test('a node whose removal took effect without a response is added again, although one member lags', async () => {
+  const frozen = new Map([['n3', ['n1', 'n2', 'n3']]]);
+  const { time, did, nodes, members } = cluster({ frozen, membership: { remove: refused } });
+  time.after(8000, () => frozen.clear());
+  await time.run(() => members.remove(nodes[0], nodes[1]).catch(() => members.restore(() => {})));
+  expect(did).toEqual(added('voter'));
+});
+
+test('a new voter that exits because a removal has arrived late is added again', async () => {
+  const { time, did, nodes, readiness, join } = cluster({ joins: true, starts: ['ends late', 'hangs'] });
+  time.after(
+    400,
+    () => void readiness.system.membership?.remove(nodes[0], nodes[1], {} as MembershipContext),
+  );
   await join('voter');
-  await time.run(() => members.remove(nodes[0], nodes[1]).catch(() => members.list(nodes[2])));
-  expect(changes).toEqual(['n2 lists n1 as a voter']);
+  expect(did.filter((what) => what.startsWith('join'))).toHaveLength(2);
 });
 
 test('a node that vanishes after it has rejoined is reported, and not replaced', async () => {

@@ -95,16 +95,10 @@ export function membersOf(
   /** The requested changes that no list has confirmed yet. A role of undefined stands for a removal. */
   const unconfirmed = new Map<Node, MemberRole | undefined>();
 
-  /** For each node that has been added again, the members that have listed it since. */
-  const witnesses = new Map<Node, Set<Node>>();
-
   const confirmChanges = (at: Node, listed: readonly ClusterMember[]): void => {
     if (!mayVote(at) || roleIn(listed, at) !== 'voter') return;
-    for (const [node, some] of witnesses) if (roleIn(listed, node) !== undefined) some.add(at);
     for (const [node, role] of unconfirmed) {
       if (node === at || roleIn(listed, node) !== role) continue;
-      // A member that lags may still be showing the node's previous removal.
-      if (role === undefined && mayVote(node) && witnesses.get(node)?.has(at) === false) continue;
       unconfirmed.delete(node);
       if (role === undefined) standings.set(node, 'removed');
       const what = role ? `lists ${node.name} as a ${role}` : `no longer lists ${node.name}`;
@@ -182,7 +176,10 @@ export function membersOf(
     untilReady(readiness, node, interrupted).catch(async (error: unknown) => {
       if (interrupted.aborted || (await node.state()) !== 'dead') throw error;
       await node.start();
-      await untilReady(readiness, node, interrupted);
+      if ((await roleOnAny(node)) !== undefined) return await untilReady(readiness, node, interrupted);
+      // An earlier request to remove the node has arrived late.
+      await node.kill();
+      throw error;
     });
 
   /**
@@ -200,7 +197,6 @@ export function membersOf(
       if (askToJoin) await ensureRemoved(joining);
       standings.set(node, 'joining');
       unconfirmed.delete(node);
-      witnesses.set(node, new Set());
       await (add
         ? viaAnother(joining, `add ${node.name}`, (at) => request((context) => add(node, at, context, as)))
         : wipe(node));
@@ -226,8 +222,8 @@ export function membersOf(
     }
   };
 
-  /** Looks up a node in the cluster's member list. The other nodes are asked first. */
-  const memberOn = (node: Node, first?: Node) =>
+  /** Returns a member list in which to look up a node. The other nodes are asked first. */
+  const listFor = (node: Node, first?: Node): Promise<readonly ClusterMember[]> =>
     askAnyOf([...othersFor({ node, first }), node], 'list the members', async (at) => {
       const listed = await list(at);
       // A removed node may still list itself as a member. Its own list is therefore trusted only if that list contains no
@@ -236,19 +232,28 @@ export function membersOf(
         throw new Error(`${node.name} is the only node that responds`);
       if (!erasesItself && at !== node && roleIn(listed, at) === undefined)
         throw new Error(`${at.name} does not list itself`);
-      return listed.find((one) => one.node === node.name);
+      return listed;
     });
+
+  const roleOf = async (node: Node, first?: Node): Promise<MemberRole | undefined> =>
+    roleIn(await listFor(node, first), node);
 
   /**
    * Returns a node's role for a decision that may erase it. If the first member does not list the node but another one
-   * does, one of them lags. They get some time to agree, after which the node counts as listed.
+   * does, one of them lags. They get `waitMs` to agree, after which the node counts as listed.
    */
-  const roleOnAny = async (node: Node, first?: Node): Promise<MemberRole | undefined> => {
-    for (const end = time.now() + listedTimeoutMs * 1e6; ; await time.sleep(retryMs)) {
-      const member = await memberOn(node, first);
+  const roleOnAny = async (
+    node: Node,
+    first?: Node,
+    waitMs = agreeTimeoutMs,
+  ): Promise<MemberRole | undefined> => {
+    for (const end = time.now() + waitMs * 1e6; ; await time.sleep(retryMs)) {
+      const listed = await listFor(node, first);
       const isRemovalAccepted = standingOf(node) === 'removed' && !doubted.has(node);
-      if (member !== undefined || erasesItself || isRemovalAccepted) return member?.role;
-      const lists = await Promise.all(othersFor({ node }).map((at) => list(at).catch(() => [])));
+      if (roleIn(listed, node) !== undefined || erasesItself || isRemovalAccepted)
+        return roleIn(listed, node);
+      const voters = nodes.filter((at) => roleIn(listed, at) === 'voter');
+      const lists = await Promise.all(voters.map((at) => list(at).catch(() => [])));
       const role = roleIn(lists.flat(), node);
       if (role === undefined || time.now() >= end) return role;
     }
@@ -257,8 +262,8 @@ export function membersOf(
   /** Sends the requests that give a node its role, unless it has that role and is ready. */
   const change = async (joining: Joining): Promise<void> => {
     const { node, as, first } = joining;
-    const member = await memberOn(node, first);
-    if (member?.role === 'learner' && as === 'voter' && promote && (await node.state()) === 'running') {
+    const role = await roleOf(node, first);
+    if (role === 'learner' && as === 'voter' && promote && (await node.state()) === 'running') {
       const promoteAt = (at: Node) => request((context) => promote(node, at, context));
       // A learner that has exited will never catch up, and a second promotion may be refused.
       const promoteIfNeeded = async (at: Node): Promise<void> => {
@@ -269,7 +274,7 @@ export function membersOf(
       if (!erasesItself && (await node.state()) === 'dead') return await addAndStart(joining);
       accepted(joining);
       await untilReady(readiness, node, interrupted);
-    } else if (member?.role !== as || !(await isReady(readiness, node))) await addAndStart(joining);
+    } else if (role !== as || !(await isReady(readiness, node))) await addAndStart(joining);
   };
 
   /** Returns whether a node is still a voter. If so, it must become ready with the data that it has. */
@@ -291,12 +296,12 @@ export function membersOf(
     const { node, as, first } = joining;
     if (mayVote(node) && (await staysVoter(joining))) return void standings.set(node, 'voter');
     // The first list confirms the removal. It may be outdated, so it does not decide whether the node is added.
-    if (standingOf(node) === 'removed') await memberOn(node, first).then(() => addAndStart(joining));
+    if (standingOf(node) === 'removed') await listFor(node, first).then(() => addAndStart(joining));
     else await change(joining);
     const end = time.now() + joinTimeoutMs * 1e6;
     for (let listedAt = time.now(); ; await time.sleep(retryMs / 4, interrupted)) {
       const isOverdue = time.now() >= listedAt + listedTimeoutMs * 1e6;
-      const role = isOverdue ? await roleOnAny(node, first) : (await memberOn(node, first))?.role;
+      const role = await (isOverdue ? roleOnAny(node, first, 0) : roleOf(node, first));
       if (role === as) return void standings.set(node, as);
       if (time.now() >= end)
         throw new Error(
