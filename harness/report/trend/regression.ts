@@ -21,7 +21,9 @@ export interface Regression {
  * @param lines the summaries of runs from `trend.jsonl`, in order. Entries after the given run are ignored.
  */
 export function regressionOf(lines: readonly TrendLine[], line: TrendLine): Regression | undefined {
-  const ofTest = lines.filter(({ test }) => test === line.test);
+  const ofTest = lines.filter(
+    ({ test, run, isRetried }) => test === line.test && (!isRetried || run === line.run),
+  );
   const index = ofTest.findIndex(({ run }) => run === line.run);
   const runs = [...(index < 0 ? ofTest : ofTest.slice(0, index)), line];
   // Group the runs by night. A run that was not started by `labrys nightly` forms a group of its own.
